@@ -68,13 +68,12 @@ class BrokerChanges {
   }
   // The incarnation before has ended. After an unclean end, only its `synced` replicas stay eligible to lead.
   void end_incarnation(bool clean, const ClusterIndex::Partitions& synced) {
-    const bool elr = view_.image.feature_level(kEligibleLeaderReplicasFeature) > 0;
     if (clean || is_planted(PlantedBug::kUncleanStaysEligible)) return leave_isrs();
     ClusterIndex::Partitions unsynced = view_.index.carried_by(broker_.id);
     for (const TopicPartition& id : synced) unsynced.erase(id);
     shift_members({.removed = broker_.id}, synced);
     shift_members({.unclean_shutdown = broker_.id}, unsynced);
-    if (elr) shift_eligible({.unclean_shutdown = broker_.id}, unsynced);
+    shift_eligible({.unclean_shutdown = broker_.id}, unsynced);
   }
   // Directories that it has lost since its registration, or last said so.
   void lose_directories(const std::vector<Uuid>& offline) {
@@ -255,6 +254,7 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   Plan<protocol::BrokerRegistrationResponse> plan;
   plan.atomic = false;  // the ISR changes are good on their own, and may be many
   protocol::RegisterBrokerRecord record = registration_record(request, version);
+  const bool is_clean = existing && existing->epoch.value == request.previous_broker_epoch;
   if (same) {
     record.fenced = existing->fenced;
     record.in_controlled_shutdown = existing->in_controlled_shutdown;
@@ -262,14 +262,15 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   } else {
     BrokerRegistration former;  // also of one that was unregistered something may be left
     former.id = id;
-    BrokerChanges(view, former, plan)
-        .end_incarnation(existing && existing->epoch.value == request.previous_broker_epoch,
-                         synced_replicas(view, existing, request));
+    BrokerChanges(view, former, plan).end_incarnation(is_clean, synced_replicas(view, existing, request));
     if (plan.more) return plan;
     record.broker_epoch = next.value;
   }
   plan.records.add(record, version.register_broker_record);
   plan.response.broker_epoch = record.broker_epoch;
+  plan.response.claim_refused = !is_clean && std::ranges::any_of(request.features, [](const auto& feature) {
+    return feature.name == kMoldauFeature && feature.max_supported_version >= kMoldauVersionWithConflicts;
+  });
   return plan;
 }
 

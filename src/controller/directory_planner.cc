@@ -40,8 +40,11 @@ ErrorCode assign(PartitionChanges& changes, const ClusterImage& image, const Top
     return deferral_for(*image.broker(directory.broker));
   PartitionTarget target = changes.target(topic, index, *partition);
   target.directory = directory;
-  if (directory.id == kLostDirectory)
-    target.unclean_shutdown = directory.broker;  // it isn't eligible any more
+  // A replica that comes from a directory that its broker lacks was created again, and is no more eligible than a lost one.
+  const Uuid former = partition->directory_of(directory.broker);
+  const bool is_new = partition->replicas.size() > 1 && former != kLostDirectory &&
+                      !image.broker(directory.broker)->has_online_dir(former);
+  if (directory.id == kLostDirectory || is_new) target.unclean_shutdown = directory.broker;
   // Its broker may have been unfenced before it told of the directory: no other election would follow.
   if (const BrokerRegistration* broker = image.broker(directory.broker);
       broker->is_active() && broker->has_online_dir(directory.id))

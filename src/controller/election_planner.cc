@@ -4,17 +4,14 @@
 
 #include "base/assert.h"
 #include "base/simulation_hooks.h"
-#include "controller/election/log_end_election.h"
-#include "controller/election/unclean_recovery.h"
-#include "controller/state/log_end_reports.h"
-#include "controller/state/partition_changes.h"
+#include "controller/election/election_from_logs.h"
+#include "controller/state/topic_configs.h"
 
 namespace moldau {
 namespace {
 
 using protocol::ElectLeadersRequest;
 using protocol::ElectLeadersResponse;
-using Consent = UncleanRecovery::Consent;
 using Outcome = PartitionChanges::Outcome;
 
 enum class Kind : int8_t { kPreferred = 0, kUnclean = 1 };
@@ -25,44 +22,24 @@ std::unexpected<Error> not_available(Kind kind) {
   return fail(ErrorCode::kEligibleLeadersNotAvailable, "Eligible topic partition leaders are not available.");
 }
 
-// Sets the target's winner, if the reports for its partition, which has no leader, show one.
-void choose_by_logs(const ControllerView& view, Consent consent, Instant now, PartitionTarget& target) {
-  const PartitionRegistration& partition = target.partition;
-  const bool compares = target.compares_logs();
-  if (partition.awaits_log_ends()) {
-    const LogEndElection election(view, target.which, partition);
-    const auto first = view.log_ends ? view.log_ends->first_report(target.which) : std::nullopt;
-    const bool waited =
-        election.expects_no_more_reports() || (first && now - *first >= view.options.session_timeout);
-    if (compares)
-      target.winner = election.clean_winner();
-    else if (consent == Consent::kRequested || (consent == Consent::kConfigured && waited))
-      target.winner = election.forced_winner();
-    else
-      target.winner = election.winner();
-  }
-  if (target.winner || !compares) return;
-  const UncleanRecovery recovery(view, target.which, partition);
-  const UncleanRecovery::Replica* winner = recovery.winner(consent, now);
-  if (!winner) return;
-  target.winner = Elected{winner->id, true};
-  if (!winner->kept_log) target.directory = {winner->id, default_directory(view.image, winner->id)};
-}
-
 Status elect_one(const ControllerView& view, PartitionChanges& changes, Kind kind, const TopicImage& topic,
                  PartitionId index, Instant now) {
   const PartitionRegistration* partition = changes.find(topic, index);
   if (!partition)
     return fail(ErrorCode::kUnknownTopicOrPartition,
                 "No such partition as " + topic.name + "-" + std::to_string(index.value));
+  if (kind == Kind::kUnclean && partition->has_leader() && !partition->in_conflict.empty()) {
+    overrule_conflicts(changes, topic, index);
+    return {};
+  }
   if (kind == Kind::kPreferred ? partition->leader == partition->replicas[0] : partition->has_leader())
     return fail(ErrorCode::kElectionNotNeeded, "Leader election not needed for topic partition.");
-  if (kind == Kind::kPreferred && partition->hand_over) return {};  // it is under way
+  if (kind == Kind::kUnclean)
+    return elect_from_logs(view, changes, topic, index, true, now) ? Status() : not_available(kind);
+  if (partition->hand_over) return {};  // it is under way
   PartitionTarget target = changes.target(topic, index, *partition);
-  if (kind == Kind::kPreferred && partition->has_leader() && target.avoided()(partition->replicas[0]))
-    return not_available(kind);
-  if (kind == Kind::kUnclean) choose_by_logs(view, Consent::kRequested, now, target);
-  target.election = kind == Kind::kPreferred ? Election::kPreferred : Election::kUnclean;
+  if (partition->has_leader() && target.avoided()(partition->replicas[0])) return not_available(kind);
+  target.election = Election::kPreferred;
   if (changes.apply(topic, target) != Outcome::kChanged) return not_available(kind);
   return {};
 }
@@ -177,14 +154,12 @@ OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const Topic
   PartitionChanges changes(view, pass.records, pass.refused);
   for (const TopicPartition& which : due) {
     const PartitionRegistration* partition = view.image.partition(which);
-    if (!partition || partition->has_leader()) continue;
+    if (!partition) continue;
     const TopicImage& topic = *view.image.topic(which.topic_id);
-    PartitionTarget target = changes.target_by_config(topic, which.partition, *partition);
-    choose_by_logs(view, target.election == Election::kUnclean ? Consent::kConfigured : Consent::kNone, now,
-                   target);
-    // Also without a winner: the selectors may find a leader now, if the partition has stopped comparing logs, or a broker has
-    // stopped leaving.
-    changes.apply(topic, target);
+    if (partition->has_leader())
+      depose_on_conflict(view, changes, topic, which.partition);
+    else
+      elect_from_logs(view, changes, topic, which.partition, false, now);
   }
   return pass;
 }
@@ -199,6 +174,15 @@ OwnPlan plan_unclean_elections(const ControllerView& view) {
     PartitionTarget target = changes.target_by_config(topic, which.partition, partition);
     if (target.election != Election::kUnclean) continue;
     changes.apply(topic, target);
+    pass.more = pass.records.size() >= elections_per_pass();
+    if (pass.more) return pass;
+  }
+  for (const TopicPartition& which : view.index.with_conflicts()) {
+    const TopicImage& topic = *view.image.topic(which.topic_id);
+    if (!topic.partition(which.partition)->has_leader() ||
+        !unclean_election_enabled(view.image, topic.name, view.options))
+      continue;
+    overrule_conflicts(changes, topic, which.partition);
     pass.more = pass.records.size() >= elections_per_pass();
     if (pass.more) break;
   }

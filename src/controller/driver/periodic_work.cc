@@ -177,7 +177,8 @@ void PeriodicWork::tell_of_lost_leaders() {
     last = std::move(line);
   };
   warn_if_new(tell_lost_leaders(term_.view()), told_);
-  warn_if_new(describe_awaited_reports(term_.view()), logged_reports_);
+  warn_if_new(describe_awaited_reports(term_.view(), term_.now()), logged_reports_);
+  warn_if_new(describe_conflicts(term_.view()), logged_conflicts_);
 }
 
 void PeriodicWork::fill_next() {

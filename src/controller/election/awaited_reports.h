@@ -14,8 +14,11 @@ struct AwaitedReports {
 };
 
 // Of the first `limit` partitions that await log ends, or the return of a complete replica.
-std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit);
+std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit, Instant now);
 // One log line about the first few of them; empty if there is none.
-std::string describe_awaited_reports(const ControllerView& view);
+std::string describe_awaited_reports(const ControllerView& view, Instant now);
+
+// The same about partitions that have a leader and replicas in conflict.
+std::string describe_conflicts(const ControllerView& view);
 
 }  // namespace moldau

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/election/clean_election.h"
 #include "controller/election/log_end_election.h"
 #include "controller/election/unclean_recovery.h"
 #include "controller/state/partition_changes.h"
@@ -12,6 +13,12 @@ namespace {
 BrokerId previewed_winner(const ControllerView& view, const TopicPartition& which,
                           const PartitionRegistration& partition, const UncleanRecovery& recovery) {
   const bool compares = compares_logs(view.image, partition);
+  if (elects_from_logs(view.image, partition)) {
+    const CleanElection election(view, which, partition, [](BrokerId) { return false; });
+    if (election.candidate()) return election.candidate()->id;
+  }
+  if (recovery.without_log() && std::ranges::none_of(recovery.replicas(), &ComparedReplica::electable))
+    return recovery.without_log()->id;
   if (partition.awaits_log_ends()) {
     const LogEndElection election(view, which, partition);
     if (const auto elected = compares ? election.clean_winner() : election.forced_winner())

@@ -4,7 +4,6 @@
 #include <iterator>
 #include <tuple>
 
-#include "base/assert.h"
 #include "base/simulation_hooks.h"
 #include "controller/state/partition_change.h"
 #include "controller/state/topic_configs.h"
@@ -41,21 +40,8 @@ UncleanRecovery::UncleanRecovery(const ControllerView& view, const TopicPartitio
     : view_(view),
       topic_(*view.image.topic(which.topic_id)),
       partition_(partition),
-      first_report_(view.log_ends ? view.log_ends->first_report(which) : std::nullopt) {
-  ASSERT(!partition.has_leader(), "logs are compared only while none of them changes");
-  for (const int32_t number : partition.replicas.raw()) {
-    const BrokerId id(number);
-    Replica replica{.id = id, .broker = view.image.broker(id), .member = partition.is_member(id)};
-    if (replica.broker) {
-      replica.report = view.log_ends ? view.log_ends->find(view.image, which, id) : nullptr;
-      replica.kept_log = replica.broker->has_online_dir(partition.directory_of(id));
-      // A log that was shortened, or moved to a new disk, may still be the best.
-      replica.electable = replica.broker->is_active() && !view.sessions.is_leaving(id) &&
-                          (replica.kept_log || (replica.report && replica.report->log.end > Offset(0)));
-    }
-    if (replica.broker || replica.member) replicas_.push_back(replica);
-  }
-}
+      first_report_(view.log_ends ? view.log_ends->first_report(which) : std::nullopt),
+      replicas_(compare_replicas(view, which, partition)) {}
 
 bool UncleanRecovery::is_inevitable() const {
   return is_isr_suspect(partition_) ||
@@ -70,20 +56,18 @@ const Replica* UncleanRecovery::best_of(bool only_electable) const {
   for (const Replica& replica : replicas_) {
     if (!replica.report || (only_electable && !replica.electable)) continue;
     candidates.push_back(&replica);
-    if (replica.member) members_end = std::max(members_end.value_or(Offset(0)), replica.report->log.end);
+    if (replica.member && !replica.refuted)
+      members_end = std::max(members_end.value_or(Offset(0)), replica.report->log.end);
   }
   if (candidates.empty()) return nullptr;
   prefer(candidates, [&](const Replica* candidate) {
     return std::ranges::any_of(replicas_, [&](const Replica& r) {
-      return r.member && r.report && r.report->log.end == members_end &&
-             candidate->report->log.contains(r.report->log, r.report->log.end);
+      return r.member && !r.refuted && r.report && r.log().end == members_end &&
+             candidate->log().contains(r.log(), r.log().end - r.log().uncommitted);
     });
   });
-  prefer(candidates, [&](const Replica* candidate) {
-    return std::ranges::all_of(replicas_, [&](const Replica& r) {
-      return !r.report || candidate->report->log.contains(r.report->log, r.report->log.committed);
-    });
-  });
+  const int support = std::ranges::max(candidates, {}, &Replica::support)->support;
+  std::erase_if(candidates, [&](const Replica* candidate) { return candidate->support < support; });
   return *std::ranges::max_element(candidates, [](const Replica* a, const Replica* b) {
     if (a->report->log.is_behind(b->report->log)) return true;
     if (b->report->log.is_behind(a->report->log)) return false;
@@ -105,11 +89,18 @@ bool UncleanRecovery::awaits_running_broker(Instant now) const {
 bool UncleanRecovery::may_be_on_missing_disks() const {
   const auto lacks_disk = [&](const Replica& r) {
     return !r.kept_log && partition_.directory_of(r.id) != kLostDirectory &&
-           (!r.report || r.report->log.end == Offset(0));
+           (!r.report || r.log().end == Offset(0));
   };
   return std::ranges::any_of(replicas_, [&](const Replica& r) { return r.member && lacks_disk(r); }) &&
          std::ranges::count_if(replicas_, lacks_disk) >=
              effective_min_isr(view_.image, topic_, view_.options);
+}
+
+const Replica* UncleanRecovery::without_log() const {
+  const auto found = std::ranges::find_if(replicas_, [&](const Replica& r) {
+    return r.report && r.log().missing && r.broker->is_active() && !view_.sessions.is_leaving(r.id);
+  });
+  return found == replicas_.end() ? nullptr : &*found;
 }
 
 const Replica* UncleanRecovery::automatic_winner(Instant now) const {

@@ -9,8 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "controller/state/controller_view.h"
-#include "controller/state/log_end_reports.h"
+#include "controller/election/compared_replicas.h"
 
 namespace moldau {
 
@@ -21,14 +20,7 @@ class UncleanRecovery {
     kConfigured,  // unclean.leader.election.enable
     kRequested,   // ElectLeaders
   };
-  struct Replica {
-    BrokerId id;
-    const BrokerRegistration* broker = nullptr;  // null: a member whose broker was unregistered
-    const LogEndReports::Report* report = nullptr;
-    bool member = false;     // its log cannot differ from the committed log; it may be shorter
-    bool kept_log = false;   // its directory is online, and it has not reported the log as lost
-    bool electable = false;  // once it has reported
-  };
+  using Replica = ComparedReplica;
 
   // `partition` has no leader, and compares_logs().
   UncleanRecovery(const ControllerView& view, const TopicPartition& which,
@@ -46,6 +38,8 @@ class UncleanRecovery {
   // Of all that have reported; null if none has.
   const Replica* best() const { return best_of(false); }
   const Replica* best_electable() const { return best_of(true); }
+  // An active broker that could start the partition again without records. Null if there is none.
+  const Replica* without_log() const;
   const std::vector<Replica>& replicas() const { return replicas_; }
 
  private:

@@ -50,6 +50,10 @@ void ClusterIndex::update(const TopicPartition& which, const PartitionRegistrati
   }
   if (has_placeholder(before) && !has_placeholder(after)) placeholders_.erase(which);
   if (!has_placeholder(before) && has_placeholder(after)) placeholders_.insert(which);
+  if (after && !after->in_conflict.empty())
+    conflicts_.insert(which);
+  else if (before && !before->in_conflict.empty())
+    conflicts_.erase(which);
 }
 
 void ClusterIndex::count_leader(const TopicPartition& which, const PartitionRegistration& p, int64_t by) {

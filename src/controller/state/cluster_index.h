@@ -31,6 +31,7 @@ class ClusterIndex {
   const Partitions& carried_by(BrokerId broker) const;
   const Partitions& leaderless() const { return leaderless_; }
   const Partitions& with_placeholders() const { return placeholders_; }
+  const Partitions& with_conflicts() const { return conflicts_; }
   bool leads_any(BrokerId broker) const { return led_by(broker) > 0; }
   int64_t led_by(BrokerId broker) const;  // how many partitions
 
@@ -47,6 +48,7 @@ class ClusterIndex {
   std::map<BrokerId, int64_t> led_;
   Partitions leaderless_;
   Partitions placeholders_;
+  Partitions conflicts_;
   std::map<std::string, std::set<std::string>, std::less<>>
       names_;  // by the name with '_' for '.'; only such with either
 };

@@ -11,7 +11,12 @@ namespace {
 constexpr size_t kMaxEpochsKept = 16;
 
 ReportedLog log_of(const protocol::BrokerHeartbeatRequest::LogEnd& report) {
-  ReportedLog log{.end = Offset(report.log_end), .committed = Offset(report.committed)};
+  ReportedLog log{.end = Offset(report.log_end),
+                  .committed = Offset(report.committed),
+                  .start = Offset(report.log_start),
+                  .uncommitted = std::clamp<int64_t>(report.uncommitted, 0, report.log_end),
+                  .unconfirmed = report.unconfirmed,
+                  .missing = report.missing};
   for (const auto& entry : std::span(report.epochs).last(std::min(report.epochs.size(), kMaxEpochsKept)))
     log.epochs.push_back({LeaderEpoch(entry.epoch), Offset(entry.start)});
   return log;
@@ -38,8 +43,32 @@ void LogEndReports::add(const ClusterImage& image, const protocol::BrokerHeartbe
     const Instant since = repeated ? repeated->since : now;
     std::erase_if(round.reports, [&](const Report& old) { return old.broker == broker; });
     round.reports.push_back({broker, BrokerEpoch(heartbeat.broker_epoch), since, log_of(report)});
+    if (p->may_truncate.contains(broker)) round.reports.back().log.committed = Offset(0);
     due_.insert(which);
   }
+  add_conflicts(image, heartbeat, now);
+}
+
+// A follower whose conflict is in the metadata has had its election. A leader that reports one has stopped leading.
+void LogEndReports::add_conflicts(const ClusterImage& image,
+                                  const protocol::BrokerHeartbeatRequest& heartbeat, Instant now) {
+  for (const auto& conflict : heartbeat.conflicts) {
+    const TopicPartition which{conflict.topic_id, PartitionId(conflict.partition)};
+    const PartitionRegistration* p = image.partition(which);
+    const BrokerId replica(conflict.replica);
+    if (!p || !p->has_leader() || conflict.leader_epoch != p->leader_epoch.value) continue;
+    const bool is_new = conflict.replica == heartbeat.broker_id && p->replicas.contains(replica) &&
+                        !p->in_conflict.contains(replica) && !p->may_truncate.contains(replica);
+    if (!is_new && p->leader.value != heartbeat.broker_id) continue;
+    rounds_.try_emplace(which, Round{p->leader_epoch, now, {}}).first->second.conflicts.insert(replica.value);
+    due_.insert(which);
+  }
+}
+
+ReplicaList LogEndReports::conflicts(const TopicPartition& which) const {
+  const auto round = rounds_.find(which);
+  if (round == rounds_.end()) return {};
+  return ReplicaList(std::vector(round->second.conflicts.begin(), round->second.conflicts.end()));
 }
 
 void LogEndReports::note(const TopicPartition& which, const PartitionRegistration& partition) {

@@ -1,6 +1,6 @@
-// LogEndReports: the log ends that replicas have reported for partitions without a leader. They are not in the
-// metadata log: brokers repeat them with every heartbeat, so a new controller starts without any. Pure. Owner: the
-// controller's lane.
+// LogEndReports: the log ends that replicas have reported for partitions without a leader, and the conflicts that they have
+// reported with a leader. They are not in the metadata log: brokers repeat them with every heartbeat, so a new controller starts
+// without any. Pure. Owner: the controller's lane.
 #pragma once
 #include <map>
 #include <optional>
@@ -37,6 +37,9 @@ class LogEndReports {
   // When the first report of that leader epoch arrived.
   std::optional<Instant> first_report(const TopicPartition& which) const;
 
+  // Replicas with records that the present leader must not lack.
+  ReplicaList conflicts(const TopicPartition& which) const;
+
   // Partitions with a new report or another change, for which an election should be tried.
   void mark_due(const TopicPartition& which) { due_.insert(which); }
   bool has_due() const { return !due_.empty(); }
@@ -47,7 +50,11 @@ class LogEndReports {
     LeaderEpoch leader_epoch;
     Instant began;
     std::vector<Report> reports;
+    std::set<int32_t> conflicts = {};
   };
+
+  void add_conflicts(const ClusterImage& image, const protocol::BrokerHeartbeatRequest& heartbeat,
+                     Instant now);
 
   std::map<TopicPartition, Round> rounds_;
   std::set<TopicPartition> due_;

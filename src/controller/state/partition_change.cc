@@ -1,6 +1,7 @@
 #include "controller/state/partition_change.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/planted_bug.h"
 #include "controller/state/slack_change.h"
@@ -12,7 +13,7 @@ bool is_no_change(const protocol::PartitionChangeRecord& r) {
   return !r.isr && !r.replicas && !r.removing_replicas && !r.adding_replicas && !r.directories &&
          !r.eligible_leader_replicas && !r.last_known_elr && r.leader == kNoLeaderChange &&
          r.leader_recovery_state == kNoRecoveryChange && r.slack == kNoSlackChange &&
-         r.hand_over == kNoSlackChange;
+         r.hand_over == kNoSlackChange && !r.in_conflict && !r.may_truncate;
 }
 
 bool contains_all(std::span<const int32_t> ids, std::span<const int32_t> others) {
@@ -56,6 +57,9 @@ void complete_reassignment(const PartitionTarget& target, Wish& wish) {
   if (adding.size() < a.removing.size() && !contains_all(isr.raw(), replicas.raw())) return;
   if (isr.size() < std::min(target.quorum_size, replicas.size())) return;
   if (may_remove_last_copy(target, a, isr)) return;
+  if (!within(without(target.in_conflict.value_or(target.partition.in_conflict), wish.isr), a.removing)
+           .empty())
+    return;
   a = {replicas, {}, {}};
   wish.isr = isr;
 }
@@ -63,8 +67,9 @@ void complete_reassignment(const PartitionTarget& target, Wish& wish) {
 // Whoever is no replica any more isn't eligible, other than in Kafka, which keeps its id without use.
 ReplicaList eligible_leaders(const PartitionTarget& target, const Wish& wish) {
   const ReplicaList& isr = wish.isr;
-  if (!target.elr_enabled) return {};
-  if (isr.size() >= target.min_isr)
+  // An ISR that was empty when the feature was disabled leaves only the ELR to elect from.
+  if (!target.elr_enabled && !(isr.empty() && target.partition.isr.empty())) return {};
+  if (target.elr_enabled && isr.size() >= target.min_isr)
     return is_planted(PlantedBug::kEligibleNotCleared)
                ? target.partition.elr.where([&](int32_t id) { return !isr.contains(BrokerId(id)); })
                : ReplicaList{};
@@ -86,16 +91,21 @@ Wish wish_of(const PartitionTarget& target) {
             target.isr.value_or(p.isr),
             {}};
   // Replicas that are being removed may have the best log.
-  if (!is_isr_suspect(p) || !target.compares_logs()) complete_reassignment(target, wish);
+  const bool awaits_logs = p.is_reassigning() && !p.has_leader() &&
+                           (is_isr_suspect(p) ? target.compares_logs() : target.elects_from_logs());
+  if (!awaits_logs) complete_reassignment(target, wish);
   wish.elr = eligible_leaders(target, wish);
   return wish;
 }
 
 Elected next_leader(const PartitionTarget& target, const Wish& wish) {
   const PartitionRegistration& p = target.partition;
-  const Elected elected = elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr,
-                                                  target.acceptable, target.elr_enabled, target.avoided()});
-  const bool needs_logs = (elected.unclean || is_isr_suspect(p)) && target.compares_logs();
+  const Elected elected =
+      elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr, target.acceptable,
+                              target.elr_enabled || p.isr.empty(), target.avoided()});
+  const bool takes_over = p.has_leader() && wish.isr.contains(elected.leader);
+  const bool needs_logs = ((elected.unclean || is_isr_suspect(p)) && target.compares_logs()) ||
+                          (!takes_over && target.elects_from_logs());
   return needs_logs || elected.leader == kNoBroker ? target.winner.value_or(Elected{}) : elected;
 }
 
@@ -104,9 +114,16 @@ void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionCh
   const Elected elected = next_leader(target, wish);
   if (elected.leader == p.leader) return;
   record.leader = elected.leader.value;
-  if (wish.elr.contains(elected.leader)) {
+  if (elected.leader == kNoBroker && target.elects_from_logs()) record.last_leader = p.leader.value;
+  const bool joins = elected.leader != kNoBroker && !elected.unclean && !wish.isr.contains(elected.leader);
+  if (joins || wish.elr.contains(elected.leader)) {
+    std::vector<int32_t> eligible = wish.elr.without(elected.leader).to_vector();
+    if (!wish.isr.empty()) {  // a longer log beats the ISR of a deposed leader
+      std::ranges::copy(wish.isr.raw(), std::back_inserter(eligible));
+      std::ranges::sort(eligible);
+    }
     wish.isr = ReplicaList{elected.leader.value};
-    wish.elr = wish.elr.without(elected.leader);
+    wish.elr = ReplicaList(eligible);
     // It may be all that a reassignment waits for, and nobody would propose it later. After an unclean election the
     // leader does, when it has recovered.
     complete_reassignment(target, wish);
@@ -124,8 +141,7 @@ void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionCh
 // The leader that was lost is known until there is one again.
 void put_last_known_leader(const PartitionTarget& target, protocol::PartitionChangeRecord& record) {
   const PartitionRegistration& p = target.partition;
-  if (!target.elr_enabled) return;
-  if (record.leader == kNoLeader && p.has_leader() && p.last_known_elr.empty())
+  if (target.elr_enabled && record.leader == kNoLeader && p.has_leader() && p.last_known_elr.empty())
     record.last_known_elr = std::vector<int32_t>{p.leader.value};
   else if (record.leader >= 0 && !p.last_known_elr.empty())
     record.last_known_elr.emplace();
@@ -206,6 +222,7 @@ void put_return_to_no_slack(const PartitionTarget& target, const MetadataVersion
                        .elr_enabled = target.elr_enabled,
                        .quorum_size = target.quorum_size,
                        .min_isr = target.min_isr,
+                       .elects_from_logs = target.elects_from_logs,
                        .damaged = target.damaged,
                        .may_be_damaged = target.may_be_damaged,
                        .lacks_space = target.lacks_space};
@@ -248,6 +265,10 @@ std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionT
     put_change_with_slack(target, version, record);
   else
     put_change_without_slack(target, version, record);
+  if (target.in_conflict && *target.in_conflict != partition.in_conflict)
+    record.in_conflict = target.in_conflict->to_vector();
+  if (target.may_truncate && *target.may_truncate != partition.may_truncate)
+    record.may_truncate = target.may_truncate->to_vector();
   if (target.recovery_state && *target.recovery_state != partition.recovery_state)
     record.leader_recovery_state = static_cast<int8_t>(*target.recovery_state);
   if (is_no_change(record)) return std::nullopt;

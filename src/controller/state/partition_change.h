@@ -15,7 +15,7 @@
 //   C2  the record keeps P1-P3 of partition_registration.h
 //   C3  an ISR becomes empty only with eligible leader replicas on, or when a cancelled reassignment removes all of it
 //   C4  ISR and eligible leader replicas have no member in common
-//   C5  a reassignment removes no broker while every in-sync replica that stays may have damaged records
+//   C5  a reassignment removes no broker while every in-sync replica that stays may have damaged records, and none that is in conflict
 #pragma once
 #include <functional>
 #include <optional>
@@ -56,6 +56,10 @@ struct PartitionTarget {
   std::optional<Elected> winner = std::nullopt;  // of an election from log ends
   // If so, an unclean election needs a `winner`. A function, because few changes need to know.
   std::function<bool()> compares_logs = [] { return false; };
+  // If so, a clean election needs one too, unless a replica takes over from a leader in the same ISR.
+  std::function<bool()> elects_from_logs = [] { return false; };
+  std::optional<ReplicaList> in_conflict = std::nullopt;
+  std::optional<ReplicaList> may_truncate = std::nullopt;
   // See DamageReports.
   std::function<bool(BrokerId)> damaged = [](BrokerId) { return false; };
   std::function<bool(BrokerId)> may_be_damaged = [](BrokerId) { return false; };

@@ -128,6 +128,10 @@ bool compares_logs(const ClusterImage& image, const PartitionRegistration& parti
   return registered > 1 && !is_planted(PlantedBug::kElectsWithoutLogEnds);
 }
 
+bool elects_from_logs(const ClusterImage& image, const PartitionRegistration& partition) {
+  return compares_logs(image, partition) && settles_conflicts(image, partition);
+}
+
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,
                         const PartitionRegistration& after) {
   if (std::string why = why_impossible(after); !why.empty()) return why;
@@ -177,6 +181,7 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
                          }};
   target.directory_of_new = [&image = view_.image](BrokerId id) { return default_directory(image, id); };
   target.compares_logs = [&image = view_.image, &partition] { return compares_logs(image, partition); };
+  target.elects_from_logs = [&image = view_.image, &partition] { return elects_from_logs(image, partition); };
   if (view_.damage) {
     target.damaged = [&view = view_, which = target.which](BrokerId id) {
       return view.damage->is_damaged(which, id);

@@ -65,6 +65,9 @@ bool has_left(const ControllerView& view, const PartitionRegistration& partition
 // Whether an unclean election of the partition compares its replicas' logs: it has several, and their brokers can report.
 bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition);
 
+// Whether every election of the partition, once it has no leader, compares the logs.
+bool elects_from_logs(const ClusterImage& image, const PartitionRegistration& partition);
+
 // Why the state machines don't have this change; empty: they have.
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,
                         const PartitionRegistration& after);

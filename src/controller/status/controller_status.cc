@@ -42,7 +42,7 @@ ControllerStatus observe(const ControllerView& view, RunningOperations& operatio
     if (status.reassigned.size() >= kMostListed) break;
     if (!term.healing.moves.contains(which)) status.reassigned.push_back({which, now - since});
   }
-  status.elections = awaited_reports(view, kMostListed);
+  status.elections = awaited_reports(view, kMostListed, now);
   status.with_placeholders = static_cast<int64_t>(view.index.with_placeholders().size());
   for (const TopicPartition& which : view.index.with_placeholders()) {
     if (status.placeholders.size() == kMostListed) break;

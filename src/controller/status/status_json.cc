@@ -332,7 +332,10 @@ std::string history_json(const PartitionHistory& history) {
                    {"partition", history.partition.value},
                    {"state", name_of(state_of(history.now ? &*history.now : nullptr))}};
   if (history.now) {
-    out["now"] = shape_json(PartitionShape(*history.now));
+    json::Object now = shape_json(PartitionShape(*history.now));
+    if (!history.now->in_conflict.empty()) now["in_conflict"] = ids(history.now->in_conflict);
+    if (!history.now->may_truncate.empty()) now["may_truncate"] = ids(history.now->may_truncate);
+    out["now"] = std::move(now);
     json::Array& replicas = out["replicas"].emplace_array();
     for (const auto& [id, state] : history.replica_states)
       replicas.push_back(json::Object{{"broker", id.value}, {"state", state}});

@@ -21,7 +21,8 @@ class PartitionCommands : public ScenarioWorld {
         {"fill", &PartitionCommands::fill},           {"sweep", &PartitionCommands::sweep},
         {"log", &PartitionCommands::write_to_log},    {"unclean", &PartitionCommands::unclean},
         {"lost", &PartitionCommands::lost},           {"longest", &PartitionCommands::longest},
-        {"show", &PartitionCommands::show},           {"states", &PartitionCommands::states}};
+        {"depose", &PartitionCommands::depose},       {"show", &PartitionCommands::show},
+        {"states", &PartitionCommands::states}};
     const auto it = kCommands.find(command);
     if (it == kCommands.end()) return false;
     (this->*it->second)();
@@ -176,8 +177,12 @@ class PartitionCommands : public ScenarioWorld {
   void longest() {
     const ClusterIndex::Partitions& leaderless = derived_.index().leaderless();
     apply_plan(plan_log_end_elections(view(), std::vector(leaderless.begin(), leaderless.end()), now_));
-    for (const AwaitedReports& awaited : awaited_reports(view(), 10))
+    for (const AwaitedReports& awaited : awaited_reports(view(), 10, now_))
       for (const std::string& what : awaited.waits_for) out_ << "waits for " << what << "\n";
+  }
+  void depose() {
+    const auto [topic, index] = partition();
+    apply_plan(plan_log_end_elections(view(), std::vector<TopicPartition>{{topic->id, index}}, now_));
   }
   void lost() {
     if (const std::string told = tell_lost_leaders(view()); !told.empty()) out_ << told << "\n";

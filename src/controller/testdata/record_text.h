@@ -70,6 +70,8 @@ class RecordText {
     if (r.leader_recovery_state == 0) s += " recovered";
     if (r.eligible_leader_replicas) s += " elr=" + ids(*r.eligible_leader_replicas);
     if (r.last_known_elr) s += " last_known=" + ids(*r.last_known_elr);
+    if (r.in_conflict) s += " in_conflict=" + ids(*r.in_conflict);
+    if (r.may_truncate) s += " may_truncate=" + ids(*r.may_truncate);
     if (r.last_leader != kNoLeader) s += " last_leader=" + std::to_string(r.last_leader);
     if (r.slack != kNoSlackChange) s += " slack=" + std::to_string(r.slack);
     if (r.hand_over != kNoSlackChange) s += " hand_over=" + std::to_string(r.hand_over);
@@ -97,7 +99,9 @@ class RecordText {
   std::string text(const protocol::UnregisterControllerRecord& r) const {
     return "UnregisterController " + std::to_string(r.controller_id);
   }
-  std::string text(const protocol::ClusterIdRecord& r) const { return "ClusterId " + std::string(r.cluster_id); }
+  std::string text(const protocol::ClusterIdRecord& r) const {
+    return "ClusterId " + std::string(r.cluster_id);
+  }
   std::string text(const protocol::FeatureLevelRecord& r) const {
     return "FeatureLevel " + std::string(r.name) + "=" + std::to_string(r.feature_level);
   }

@@ -95,6 +95,7 @@ class Scenario : public PartitionCommands {
   int16_t first_level_;  // metadata.version
 
   bool all_report_ = false;
+  bool all_settle_conflicts_ = false;
 
   // ---- commands
 
@@ -116,6 +117,8 @@ class Scenario : public PartitionCommands {
         options_.default_replication_factor = static_cast<int16_t>(std::stoi(v));
       else if (key == "reports")
         all_report_ = v == "true";
+      else if (key == "conflicts")
+        all_settle_conflicts_ = v == "true";
       else if (key == "delete")
         options_.delete_topic_enable = v == "true";
       else
@@ -160,6 +163,7 @@ class Scenario : public PartitionCommands {
     if (has("own")) request.features.push_back({"moldau.version", 0, 1});
     if (all_report_ && !has("kafka"))
       request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithSafety});
+    if (all_settle_conflicts_) request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithConflicts});
     const auto rack = value("rack");
     request.rack = std::nullopt;
     if (rack) request.rack = *rack;
@@ -199,7 +203,12 @@ class Scenario : public PartitionCommands {
         request.log_ends.push_back(
             {which.topic_id, which.partition.value,
              static_cast<int32_t>(number("leader_epoch", image().partition(which)->leader_epoch.value)),
-             number("log_end", 0), number("committed", 0), epochs});
+             number("log_end", 0), number("committed", 0), epochs, has("unconfirmed"), has("missing"),
+             number("log_start", 0)});
+    if (value("conflict"))  // of the topic t
+      request.conflicts.push_back({image().topic("t")->id, 0,
+                                   image().topic("t")->partition(PartitionId(0))->leader_epoch.value,
+                                   static_cast<int32_t>(number("conflict", 0))});
     auto plan = plan_heartbeat(view(), request);
     if (!plan) return print_error(plan.error());
     derived_.log_ends().add(image(), request, now_);
@@ -315,7 +324,9 @@ class Scenario : public PartitionCommands {
       if (!plan) return print_error(plan.error());
       return apply_plan(*plan);
     }
-    auto plan = plan_controller_registration(image(), {.controller_id = id(), .incarnation_id = Uuid{77, 1}});
+    protocol::ControllerRegistrationRequest request{.controller_id = id(), .incarnation_id = Uuid{77, 1}};
+    if (all_settle_conflicts_) request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithConflicts});
+    auto plan = plan_controller_registration(image(), request);
     if (!plan) return print_error(plan.error());
     apply_plan(*plan);
   }

@@ -6,6 +6,7 @@
 #include <deque>
 #include <unordered_set>
 
+#include "replication/defence.h"
 #include "sim/search/outage_check.h"
 #include "sim/search/search_state.h"
 
@@ -33,17 +34,20 @@ class AppliedBrokers final : public BrokerView {
 class Search {
  public:
   explicit Search(const SearchBounds& bounds)
-      : bounds_(bounds), controller_(bounds.replicas, bounds.k, bounds.first_slack) {}
+      : bounds_(bounds),
+        controller_(bounds.replicas, bounds.k, bounds.first_slack, bounds.settles_conflicts) {}
 
   SearchResult run() && {
     SearchState first;
     first.brokers.resize(static_cast<size_t>(bounds_.replicas));
+    if (bounds_.bad_replica) prepare(first);
+    first_change_ = controller_.partition(first.controller).partition_epoch.value;
     for (int32_t id = 1; id <= bounds_.replicas; ++id) apply_metadata(first, BrokerId(id));
     steps_.push_back({0, "", kNoBroker});
     open_.push_back(std::move(first));
     for (; !open_.empty() && result_.violation.empty(); open_.pop_front(), ++current_) {
       for (int32_t id = 1; id <= bounds_.replicas; ++id) expand(open_.front(), BrokerId(id));
-      step("elect", kNoBroker, [&](SearchState& s) { s.controller = controller_.elect(s.controller); });
+      step("elect", kNoBroker, [&](SearchState& s) { elect(s); });
     }
     result_.states = std::ssize(steps_);
     result_.decisive_elections = outages_.decisive_elections();
@@ -62,6 +66,34 @@ class Search {
   }
   static Offset end_of(const SearchBroker& broker) { return Offset(std::ssize(broker.log)); }
 
+  // Broker 1 leads. Its followers know what is committed only if they fetch again.
+  void prepare(SearchState& state) {
+    for (size_t i = 0; i < state.brokers.size(); ++i)
+      state.brokers[i].log.assign(static_cast<size_t>(bounds_.first_records.at(i)), '0');
+    state.committed = state.brokers[1].log;
+    state.brokers[0].high_watermark = state.committed.size();
+    for (int i = 0; i < bounds_.first_fenced; ++i)
+      state.controller = controller_.fence(state.controller, BrokerId(bounds_.replicas - i));
+  }
+
+  void elect(SearchState& state) {
+    if (controller_.partition(state.controller).has_leader()) return;
+    state.controller = controller_.elect(state.controller);
+    const BrokerId leader = controller_.partition(state.controller).leader;
+    if (leader == kNoBroker || !state.has_bad_broker()) return;
+    const bool is_complete = of(state, leader).log.starts_with(state.committed);
+    // A broker that crashes right after its report is like one that crashes right after its election.
+    if (of(state, leader).crashed) return;
+    state.rescued = state.rescued || (state.holders_absent && is_complete);
+    state.holders_absent = !is_complete;
+    for (int32_t id = 1; id <= bounds_.replicas && !is_complete; ++id) {
+      const SearchBroker& b = of(state, BrokerId(id));
+      if (!b.bad && b.log.starts_with(state.committed) &&
+          !controller_.standing(state.controller, BrokerId(id)).fenced)
+        broken_ = "best present log: the leader lacks a committed record";
+    }
+  }
+
   void expand(SearchState& state, BrokerId id) {
     const SearchBroker& b = of(state, id);
     expand_controller(state, id);
@@ -74,6 +106,14 @@ class Search {
     if (!b.leader && b.metadata) expand_follower(state, id, controller_.partition(*b.metadata).leader);
     for (size_t kept = 0; state.crashes < bounds_.crashes && kept <= b.log.size(); ++kept)
       step("crash", id, [&](SearchState& s) { crash(s, id, kept); });
+    if (!bounds_.bad_replica || state.has_bad_broker()) return;
+    for (size_t kept = 0; kept <= b.log.size(); ++kept)
+      for (size_t known = 0; known <= kept; ++known)
+        step("go bad", id, [&](SearchState& s) {
+          crash(s, id, kept);
+          of(s, id).bad = of(s, id).untouched = true;
+          of(s, id).high_watermark = known;
+        });
   }
 
   void expand_controller(SearchState& state, BrokerId id) {
@@ -81,7 +121,7 @@ class Search {
     if (b.request) step("decide the proposal of", id, [&](SearchState& s) { decide(s, id); });
     if (b.crashed)
       return step("register", id, [&](SearchState& s) {
-        s.controller = controller_.register_after_crash(s.controller, id);
+        s.controller = controller_.register_after_crash(s.controller, id, b.bad);
         of(s, id).crashed = false;
       });
     if (controller_.standing(state.controller, id).fenced)
@@ -92,9 +132,15 @@ class Search {
         ++s.fencings;
       });
     // Also from a broker that hasn't applied the fence: the controller must ignore that one.
-    if (controller_.partition(state.controller).awaits_log_ends())
+    const PartitionRegistration& partition = controller_.partition(state.controller);
+    if (bounds_.settles_conflicts ? !partition.has_leader() : partition.awaits_log_ends())
       step("report", id, [&](SearchState& s) {
-        s.controller = controller_.report(s.controller, id, b.leader_epoch, b.log);
+        s.controller =
+            controller_.report(s.controller, id, b.leader_epoch, {b.log, b.high_watermark, b.uncommitted});
+      });
+    if (b.conflict != kNoBroker)
+      step("report a conflict", id, [&](SearchState& s) {
+        s.controller = controller_.report_conflict(s.controller, id, b.leader_epoch, b.conflict);
       });
   }
 
@@ -113,10 +159,11 @@ class Search {
 
   void expand_leader(SearchState& state, BrokerId id) {
     const SearchBroker& now = of(state, id);
-    if (state.records < bounds_.records)
+    if (state.records < bounds_.records && (!bounds_.bad_replica || state.has_bad_broker()))
       leader_step("append", id, [](SearchState& s, SearchBroker& b, Leader& leader) {
         b.log += static_cast<char>('0' + b.leader_epoch.value);
         ++s.records;
+        b.untouched = false;
         leader.on_append(end_of(b), kNow);
         return std::nullopt;
       });
@@ -141,10 +188,16 @@ class Search {
     if (leader_id == kNoBroker) return;
     const SearchBroker &follower = of(state, id), &source = of(state, leader_id);
     if (!source.leader || source.leader_epoch != follower.leader_epoch) return;
-    if (!source.log.starts_with(follower.log))
-      return step("truncate", id, [&](SearchState& s) { of(s, id).log.pop_back(); });
+    if (!source.log.starts_with(follower.log)) return expand_diverging(state, id, leader_id);
     if (follower.log.size() < source.log.size())
-      step("copy", id, [&](SearchState& s) { of(s, id).log += source.log[follower.log.size()]; });
+      step("copy", id, [&](SearchState& s) {
+        of(s, id).log += source.log[follower.log.size()];
+        of(s, id).untouched = false;
+      });
+    const size_t known =
+        std::min(static_cast<size_t>(source.leader->high_watermark().value), follower.log.size());
+    if (bounds_.bad_replica && known > follower.high_watermark)
+      step("learn the high watermark", id, [&](SearchState& s) { of(s, id).high_watermark = known; });
     const Leader::Fetch fetch{id, controller_.standing(state.controller, id).epoch, end_of(follower),
                               Offset(0)};
     leader_step("serve a fetch", leader_id, [&](SearchState&, SearchBroker& b, Leader& leader) {
@@ -152,18 +205,59 @@ class Search {
     });
   }
 
+  void expand_diverging(SearchState& state, BrokerId id, BrokerId leader_id) {
+    const SearchBroker &follower = of(state, id), &source = of(state, leader_id);
+    const auto resign = [&](SearchState& s) {
+      SearchBroker& leader = of(s, leader_id);
+      stop_leading(leader);
+      leader.conflict = id;
+      leader.untouched = false;
+    };
+    if (source.untouched && follower.log.size() > source.log.size()) return step("yield to", id, resign);
+    const PartitionRegistration& p = controller_.partition(*follower.metadata);
+    const Offset common(std::ranges::mismatch(follower.log, source.log).in1 - follower.log.begin());
+    const Truncation verdict = judge_truncation(
+        common, Offset(static_cast<int64_t>(follower.high_watermark)), true,
+        p.in_conflict.contains(id) ? ConflictStanding::kInConflict : ConflictStanding::kDefends);
+    if (verdict == Truncation::kDiscard)
+      step("truncate", id, [&](SearchState& s) {
+        of(s, id).log.pop_back();
+        of(s, id).untouched = false;
+      });
+    else if (verdict == Truncation::kReport && follower.conflict == kNoBroker)
+      step("refuse to truncate", id, [&](SearchState& s) { of(s, id).conflict = id; });
+    else if (verdict == Truncation::kReport)
+      step("resign because of", id, resign);
+  }
+
+  void stop_leading(SearchBroker& b) const {
+    if (b.leader && bounds_.bad_replica) {
+      b.high_watermark = static_cast<size_t>(b.leader->high_watermark().value);
+      b.uncommitted = b.log.size() - std::max(b.high_watermark, b.led_from);
+    }
+    b.led_from = 0;
+    b.leader.reset();
+    b.response.reset();
+  }
+
   void apply_metadata(SearchState& state, BrokerId id) {
     SearchBroker& b = of(state, id);
     const PartitionRegistration& p = controller_.partition(state.controller);
+    const LeaderEpoch led_in = b.leader || b.conflict != kNoBroker ? b.leader_epoch : kNoLeaderEpoch;
+    b.conflict = kNoBroker;
     b.metadata = applied_.metadata = controller_.metadata_of(state.controller);
     b.leader_epoch = p.leader_epoch;
     if (p.leader != id) {
-      b.leader.reset();
+      stop_leading(b);
+      if (p.has_leader() || p.leader_epoch.value != led_in.value + 1) b.uncommitted = 0;
     } else if (b.leader) {
       b.leader->change(term_of(p), kNow);
     } else {
       const Leader::Rules rules{.min_insync_replicas = 2, .quorum_required_acks = bounds_.k};
-      b.leader.emplace(id, applied_, rules, term_of(p), Offset(0), end_of(b), kNow);
+      b.leader.emplace(id, applied_, rules, term_of(p), Offset(static_cast<int64_t>(b.high_watermark)),
+                       end_of(b), kNow);
+      b.led_from = bounds_.bad_replica ? b.log.size() : 0;
+      b.uncommitted = 0;
     }
     if (!b.leader || !b.leader->pending()) b.response.reset();
   }
@@ -192,6 +286,8 @@ class Search {
     SearchBroker& b = of(state, id);
     b.log.resize(kept);
     b.crashed = true;
+    b.led_from = b.uncommitted = 0;
+    b.conflict = kNoBroker;
     b.metadata.reset();
     b.leader_epoch = LeaderEpoch(-1);
     b.leader.reset();
@@ -202,21 +298,27 @@ class Search {
   template <class Change>
   void step(const char* name, BrokerId id, Change&& change) {
     SearchState next = open_.front();
+    broken_.clear();
     change(next);
     const PartitionRegistration& partition = controller_.partition(next.controller);
-    if (partition.partition_epoch.value > bounds_.changes) return;
+    if (partition.partition_epoch.value > first_change_ + bounds_.changes) return;
     for (const SearchBroker& b : next.brokers)
-      if (b.leader && b.leader->high_watermark().value > std::ssize(next.committed))
+      if (b.leader && b.log.starts_with(next.committed) &&
+          static_cast<size_t>(b.leader->high_watermark().value) >
+              std::max(next.committed.size(), b.high_watermark))
         next.committed +=
             b.log.substr(next.committed.size(),
                          static_cast<size_t>(b.leader->high_watermark().value) - next.committed.size());
     if (!seen_.insert(next.key()).second) return;
     steps_.push_back({current_, name, id});
     result_.commits_after_election += !next.committed.empty() && next.committed.back() != '0';
-    std::string broken = next.violation(partition);
-    if (broken.empty()) broken = outages_.violation(next);
+    result_.rescues += next.rescued;
+    std::string broken = broken_.empty() ? next.violation(partition) : broken_;
+    if (broken.empty() && !bounds_.bad_replica) broken = outages_.violation(next);
     if (!broken.empty() && result_.violation.empty())
       result_.violation = broken + ", after" + way_to(steps_.size() - 1);
+    // Nothing is promised after a second history, except by the stories of the controller.
+    if (next.has_second_history()) return steps_.pop_back();
     open_.push_back(std::move(next));
   }
 
@@ -235,6 +337,8 @@ class Search {
   std::vector<Step> steps_;       // how each state was first reached
   std::deque<SearchState> open_;  // the first is steps_[current_]
   size_t current_ = 0;
+  int32_t first_change_ = 0;  // the partition epoch at the start
+  std::string broken_;        // the invariant that the current step has violated
   SearchResult result_;
 };
 
@@ -246,6 +350,41 @@ std::span<const SearchBounds> quorum_search_bounds() {
       {.first_slack = 1, .records = 2, .changes = 3},
       {.first_slack = 1, .records = 1, .changes = 3, .fencings = 0, .crashes = 1},
       {.k = 0, .records = 2, .changes = 2, .fencings = 1},
+      {.first_slack = 1, .records = 1, .changes = 3, .settles_conflicts = false},
+      {.k = 0,
+       .records = 0,
+       .changes = 5,
+       .fencings = 0,
+       .bad_replica = true,
+       .first_fenced = 2,
+       .first_records = {1, 1, 0}},
+      {.first_slack = 1,
+       .records = 0,
+       .changes = 5,
+       .fencings = 0,
+       .bad_replica = true,
+       .first_fenced = 2,
+       .first_records = {1, 1, 0}},
+  };
+  return kBounds;
+}
+
+std::span<const SearchBounds> slow_search_bounds() {
+  static constexpr SearchBounds kBounds[] = {
+      {.k = 0,
+       .records = 1,
+       .changes = 4,
+       .fencings = 0,
+       .bad_replica = true,
+       .first_fenced = 2,
+       .first_records = {1, 1, 0}},
+      {.first_slack = 1,
+       .records = 1,
+       .changes = 4,
+       .fencings = 0,
+       .bad_replica = true,
+       .first_fenced = 2,
+       .first_records = {1, 1, 0}},
   };
   return kBounds;
 }

@@ -7,17 +7,26 @@
 namespace moldau::sim {
 namespace {
 
-class QuorumSearch : public testing::TestWithParam<size_t> {};
+class QuorumSearch : public testing::TestWithParam<SearchBounds> {};
 
 TEST_P(QuorumSearch, NoOrderOfStepsLosesACommittedRecord) {
-  const SearchResult result = search_quorum_acks(quorum_search_bounds()[GetParam()]);
+  const SearchResult result = search_quorum_acks(GetParam());
   std::cout << result.states << " states\n";
   EXPECT_EQ(result.violation, "");
-  EXPECT_GT(result.commits_after_election, 0);
-  EXPECT_GT(result.decisive_elections, 0);
+  EXPECT_EQ(result.commits_after_election > 0, GetParam().records > 0);
+  EXPECT_GT(GetParam().bad_replica ? result.rescues : result.decisive_elections, 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Bounds, QuorumSearch, testing::Range<size_t>(0, quorum_search_bounds().size()));
+std::string by_index(const testing::TestParamInfo<SearchBounds>& info) {
+  return std::to_string(info.index);
+}
+
+INSTANTIATE_TEST_SUITE_P(Bounds, QuorumSearch,
+                         testing::ValuesIn(quorum_search_bounds().begin(), quorum_search_bounds().end()),
+                         by_index);
+INSTANTIATE_TEST_SUITE_P(SlowBounds, QuorumSearch,
+                         testing::ValuesIn(slow_search_bounds().begin(), slow_search_bounds().end()),
+                         by_index);
 
 }  // namespace
 }  // namespace moldau::sim

@@ -29,11 +29,13 @@ protocol::BrokerHeartbeatRequest heartbeat_of(const ClusterImage& image, BrokerI
           .current_metadata_offset = INT32_MAX};
 }
 
-// The high watermark is left out: after a power loss its checkpoint may be of any age.
 protocol::BrokerHeartbeatRequest report_of(const ClusterImage& image, BrokerId broker, LeaderEpoch epoch,
-                                           const std::string& log) {
+                                           const SearchLog& reported) {
+  const std::string& log = reported.records;
   protocol::BrokerHeartbeatRequest heartbeat = heartbeat_of(image, broker);
   heartbeat.log_ends = {{kPartition.topic_id, 0, epoch.value, std::ssize(log)}};
+  heartbeat.log_ends[0].committed = static_cast<int64_t>(reported.high_watermark);
+  heartbeat.log_ends[0].uncommitted = static_cast<int64_t>(reported.uncommitted);
   for (size_t i = 0; i < log.size(); ++i)
     if (i == 0 || log[i] != log[i - 1])
       heartbeat.log_ends[0].epochs.push_back({log[i] - '0', static_cast<int64_t>(i)});
@@ -51,16 +53,21 @@ std::string key_of(const IsrChange& change) {
   return key;
 }
 
-SearchController::SearchController(int replicas, int k, int8_t slack) : replicas_(replicas) {
+SearchController::SearchController(int replicas, int k, int8_t slack, bool settles) : replicas_(replicas) {
   options_.cluster_id = "c";
   RecordBuffer records;
   records.add(protocol::FeatureLevelRecord{kMetadataVersionFeature, kLatestKafkaMetadataVersion}, 0);
   for (const std::string_view feature : {kEligibleLeaderReplicasFeature, kQuorumAcksFeature})
     records.add(protocol::FeatureLevelRecord{feature, 1}, 0);
+  if (settles)
+    records.add(
+        protocol::RegisterControllerRecord{.controller_id = 100,
+                                           .features = {{kMoldauFeature, 0, kMoldauVersionWithConflicts}}},
+        0);
   protocol::PartitionRecord partition{.topic_id = kPartition.topic_id};
   for (int32_t id = 1; id <= replicas; ++id) {
     records.add(protocol::RegisterBrokerRecord{.broker_id = id,
-                                               .features = {{kMoldauFeature, 0, kMoldauVersionWithSafety}},
+                                               .features = {{kMoldauFeature, 0, kMoldauVersionWithConflicts}},
                                                .fenced = false,
                                                .log_dirs = {directory_of(id)}},
                 3);
@@ -102,13 +109,15 @@ SearchController::Id SearchController::intern(State state, const RecordBuffer& r
                                      p.leader_epoch.value, p.partition_epoch.value, p.slack,
                                      static_cast<int>(p.recovery_state), fmt::join(p.isr.raw(), ""),
                                      fmt::join(p.elr.raw(), ""), fmt::join(p.last_known_elr.raw(), ""));
+  metadata += fmt::format("|{}|{}", fmt::join(p.in_conflict.raw(), ""), fmt::join(p.may_truncate.raw(), ""));
   std::string reports;
   for (int32_t id = 1; id <= replicas_; ++id) {
     const BrokerRegistration& broker = *state.image->broker(BrokerId(id));
     metadata += fmt::format(" {}{}", broker.epoch.value, broker.fenced);
     const LogEndReports::Report* report = state.reports.find(*state.image, kPartition, broker.id);
     if (!report) continue;
-    reports += fmt::format(" {}:{}", id, report->log.end.value);
+    reports += fmt::format(" {}:{}:{}:{}", id, report->log.end.value, report->log.committed.value,
+                           report->log.uncommitted);
     for (const auto& [epoch, start] : report->log.epochs)
       reports += fmt::format(",{}@{}", epoch.value, start.value);
   }
@@ -147,29 +156,44 @@ SearchController::Id SearchController::unfence(Id from, BrokerId broker) {
   return remembered(from, {'u', static_cast<char>(broker.value)}, plan).first;
 }
 
-SearchController::Id SearchController::register_after_crash(Id from, BrokerId broker) {
+SearchController::Id SearchController::register_after_crash(Id from, BrokerId broker,
+                                                            bool claims_clean_stop) {
   const auto plan = [&](const ControllerView& view, auto&&...) {
     const int64_t epoch = view.image.broker(broker)->epoch.value + 1;
     protocol::BrokerRegistrationRequest request{.broker_id = broker.value, .cluster_id = "c"};
     request.incarnation_id = Uuid{77, static_cast<uint64_t>(epoch)};
     for (const SupportedFeature& feature : registered_features())
       request.features.push_back({feature.name, feature.min_level, feature.max_level});
+    if (claims_clean_stop) request.previous_broker_epoch = epoch - 1;
     request.log_dirs = {directory_of(broker.value)};
     return plan_broker_registration(view, request, Offset(epoch), {}).value().records;
   };
-  return remembered(from, {'r', static_cast<char>(broker.value)}, plan).first;
+  return remembered(from, {claims_clean_stop ? 'c' : 'r', static_cast<char>(broker.value)}, plan).first;
 }
 
 SearchController::Id SearchController::report(Id from, BrokerId broker, LeaderEpoch epoch,
-                                              const std::string& log) {
+                                              const SearchLog& log) {
   const auto plan = [&](const ControllerView& view, LogEndReports& reports, IsrAnswer&) {
     reports.add(view.image, report_of(view.image, broker, epoch, log), {});
     return RecordBuffer();
   };
   return remembered(from,
-                    std::string{'l', static_cast<char>(broker.value), static_cast<char>(epoch.value)} + log,
+                    fmt::format("l{} {} {} {} {}", broker.value, epoch.value, log.records, log.high_watermark,
+                                log.uncommitted),
                     plan)
       .first;
+}
+
+SearchController::Id SearchController::report_conflict(Id from, BrokerId sender, LeaderEpoch epoch,
+                                                       BrokerId replica) {
+  if (!partition(from).has_leader()) return from;
+  const auto plan = [&](const ControllerView& view, LogEndReports& reports, IsrAnswer&) {
+    protocol::BrokerHeartbeatRequest heartbeat = heartbeat_of(view.image, sender);
+    heartbeat.conflicts = {{kPartition.topic_id, 0, epoch.value, replica.value}};
+    reports.add(view.image, heartbeat, {});
+    return plan_log_end_elections(view, {&kPartition, 1}, {}).records;
+  };
+  return remembered(from, fmt::format("x{} {} {}", sender.value, epoch.value, replica.value), plan).first;
 }
 
 SearchController::Id SearchController::without_reports(Id from) {
@@ -184,8 +208,9 @@ SearchController::Id SearchController::elect_among(Id from, const std::map<Broke
                                                    bool requested) {
   if (partition(from).has_leader()) return from;
   const auto plan = [&](const ControllerView& view, LogEndReports& reports, IsrAnswer&) {
+    // The high watermark is left out: after a power loss its checkpoint may be of any age.
     for (const auto& [broker, log] : logs)
-      reports.add(view.image, report_of(view.image, broker, partition(from).leader_epoch, log), {});
+      reports.add(view.image, report_of(view.image, broker, partition(from).leader_epoch, {log}), {});
     if (!requested) return plan_log_end_elections(view, {&kPartition, 1}, {}).records;
     return plan_elect_leaders(view, {.election_type = 1, .topic_partitions = std::nullopt}).value().records;
   };

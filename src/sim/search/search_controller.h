@@ -13,13 +13,21 @@
 
 namespace moldau::sim {
 
+// What a broker reports. A log is a string with the leader epoch of each record.
+struct SearchLog {
+  std::string records;
+  size_t high_watermark = 0;
+  size_t uncommitted = 0;
+};
+
 class SearchController {
  public:
   using Id = uint32_t;
 
   // State 0: brokers 1 to `replicas` are active in broker epoch 0, all are in the ISR, and broker 1 leads.
   // With k = 0 the topic has min.insync.replicas=2 instead.
-  SearchController(int replicas, int k, int8_t slack);
+  // Without `settles`, the nodes are of a release that does not settle conflicts.
+  SearchController(int replicas, int k, int8_t slack, bool settles);
 
   const PartitionRegistration& partition(Id id) const;
   BrokerStanding standing(Id id, BrokerId broker) const;
@@ -28,8 +36,10 @@ class SearchController {
 
   Id fence(Id from, BrokerId broker);
   Id unfence(Id from, BrokerId broker);
-  Id register_after_crash(Id from, BrokerId broker);
-  Id report(Id from, BrokerId broker, LeaderEpoch epoch, const std::string& log);
+  Id register_after_crash(Id from, BrokerId broker, bool claims_clean_stop = false);
+  Id report(Id from, BrokerId broker, LeaderEpoch epoch, const SearchLog& log);
+  // The report, and the deposition that follows it.
+  Id report_conflict(Id from, BrokerId sender, LeaderEpoch epoch, BrokerId replica);
   Id elect(Id from);
   // As after a controller failover.
   Id without_reports(Id from);

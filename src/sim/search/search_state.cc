@@ -1,5 +1,7 @@
 #include "sim/search/search_state.h"
 
+#include <algorithm>
+
 namespace moldau::sim {
 namespace {
 
@@ -29,11 +31,12 @@ void put_leader(std::string& key, const Leader& leader) {
 
 std::string SearchState::key() const {
   std::string key = std::to_string(controller) + '|' + committed + '|';
-  put(key, records, fencings, crashes);
+  put(key, records, fencings, crashes, holders_absent);
   for (const SearchBroker& b : brokers) {
     key += b.log + '|';
     put(key, b.crashed, b.leader_epoch.value, b.leader.has_value(), b.request.has_value(),
         b.response.has_value());
+    put(key, b.high_watermark, b.led_from, b.uncommitted, b.bad, b.untouched, b.conflict.value);
     if (b.leader) {
       key += std::to_string(b.metadata.value_or(0)) + '|';
       put_leader(key, *b.leader);
@@ -44,14 +47,25 @@ std::string SearchState::key() const {
   return key;
 }
 
+bool SearchState::has_bad_broker() const {
+  return std::ranges::any_of(brokers, &SearchBroker::bad);
+}
+
+bool SearchState::has_second_history() const {
+  return std::ranges::any_of(brokers, [&](const SearchBroker& b) {
+    const size_t end = b.leader ? static_cast<size_t>(b.leader->high_watermark().value) : 0;
+    return end > b.high_watermark && !committed.starts_with(b.log.substr(0, end));
+  });
+}
+
 std::string SearchState::violation(const PartitionRegistration& partition) const {
+  if (has_second_history() && !holders_absent) return "I6: two leaders have committed different records";
+  if (has_bad_broker())
+    return partition.may_truncate.empty() ? "" : "consent to lose: a replica may truncate";
   int lacking = 0;
   for (size_t i = 0; i < brokers.size(); ++i) {
     const SearchBroker& b = brokers[i];
     const BrokerId id(static_cast<int32_t>(i + 1));
-    if (b.leader &&
-        !committed.starts_with(b.log.substr(0, static_cast<size_t>(b.leader->high_watermark().value))))
-      return "I6: two leaders have committed different records";
     if (b.crashed || b.log.starts_with(committed)) continue;
     if (partition.leader == id) return "I3: the leader lacks a committed record";
     if (partition.is_clean_member(id) && ++lacking > partition.slack)

@@ -1,0 +1,85 @@
+#include "controller/election/clean_election.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "controller/election/log_end_election.h"
+#include "controller/state/partition_change.h"
+
+namespace moldau {
+
+CleanElection::CleanElection(const ControllerView& view, const TopicPartition& which,
+                             const PartitionRegistration& partition,
+                             const std::function<bool(BrokerId)>& avoided)
+    : view_(view), partition_(partition), replicas_(compare_replicas(view, which, partition)) {
+  const auto keep_best = [&](const ComparedReplica*& best, const ComparedReplica& replica) {
+    if (replica.report && replica.electable && (!best || is_better(replica, *best, avoided))) best = &replica;
+  };
+  const std::optional<Elected> by_log_ends =
+      partition.slack > 0 ? LogEndElection(view, which, partition).clean_winner() : std::nullopt;
+  for (const ComparedReplica& replica : replicas_) {
+    const bool stands = partition.slack > 0
+                            ? by_log_ends && by_log_ends->leader == replica.id
+                            : partition.is_clean_member(replica.id) && !is_isr_suspect(partition);
+    if (stands && replica.kept_log) keep_best(complete_, replica);
+  }
+  candidate_ = complete_;
+  for (const ComparedReplica& replica : replicas_)
+    if (complete_ && replica.report && is_as_complete(replica)) keep_best(candidate_, replica);
+}
+
+bool CleanElection::is_better(const ComparedReplica& a, const ComparedReplica& b,
+                              const std::function<bool(BrokerId)>& avoided) const {
+  if (a.support != b.support) return a.support > b.support;
+  if (a.log().is_behind(b.log())) return false;
+  if (b.log().is_behind(a.log())) return true;
+  const auto rank = [&](const ComparedReplica& r) {
+    return std::tuple(partition_.is_clean_member(r.id), !avoided(r.id), partition_.isr.contains(r.id));
+  };
+  return rank(a) > rank(b);
+}
+
+// Without a conflict, only the tail is at stake. It is not worth records that were deleted or given up.
+bool CleanElection::is_as_complete(const ComparedReplica& replica) const {
+  const ReportedLog &log = replica.log(), &complete = complete_->log();
+  const bool adding = partition_.adding_replicas.contains(replica.id);
+  if (replica.refuted || (adding && partition_.slack > 0)) return false;
+  const Offset needed = complete.end - complete.uncommitted;
+  if (!complete.keeps(log)) return log.keeps(complete) && log.contains(complete, needed);
+  return log.continues(complete, needed) && log.start >= complete.start && !adding &&
+         !partition_.may_truncate.contains(replica.id);
+}
+
+// A registration takes a broker out of the ISR, unless it is the last one there. The others have run all the time.
+bool CleanElection::relies_on_claim() const {
+  const auto running = std::ranges::count_if(
+      replicas_, [&](const ComparedReplica& r) { return r.report && partition_.isr.contains(r.id); });
+  return partition_.isr.size() < 2 || running <= partition_.slack;
+}
+
+// A replica that lacks even the records that the claimant knows as committed had fallen behind, and confirms nothing.
+bool CleanElection::lacks_witness() const {
+  return complete_->log().unconfirmed && std::ranges::none_of(replicas_, [&](const ComparedReplica& r) {
+           return &r != complete_ && r.report && r.kept_log && (r.member || r.log().keeps(complete_->log()));
+         });
+}
+
+std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
+  std::vector<const ComparedReplica*> awaited;
+  if (!candidate_) return awaited;
+  const Duration waited = now - complete_->report->since;
+  const bool awaits_active =
+      waited < view_.options.session_timeout && (relies_on_claim() || !partition_.in_conflict.empty());
+  const bool awaits_absent = waited < view_.options.unclean_recovery_timeout && lacks_witness();
+  const bool is_accused = partition_.is_clean_member(partition_.last_leader);
+  for (const ComparedReplica& r : replicas_) {
+    const bool accuses =
+        is_accused && partition_.in_conflict.contains(r.id) && partition_.is_clean_member(r.id);
+    if (r.report ? r.support > candidate_->support && is_as_complete(r)
+                 : accuses || awaits_absent || (awaits_active && r.electable))
+      awaited.push_back(&r);
+  }
+  return awaited;
+}
+
+}  // namespace moldau
