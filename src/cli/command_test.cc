@@ -195,6 +195,7 @@ TEST_F(Commands, ASilentBootstrapServerDoesNotUseUpTheTimeout) {
     listener =
         std::move(*silent.runtime().transport().listen({"", 9092}, silent.runtime().lanes().first(1), keep));
   });
+  ASSERT_TRUE(world_.run_until([&] { return listener != nullptr; }, std::chrono::seconds(1)));
   const Instant before = client_->runtime().clock().now();
   EXPECT_EQ(run("topic list", "", "silent:9092,broker:9092").code, 0);
   EXPECT_EQ(sockets.size(), 1u);
