@@ -241,7 +241,10 @@ class Log {
   // watermark; at most the high watermark.
   Offset last_stable_offset(Offset high_watermark) const;
   // Forgets transactions whose markers are below the high watermark; call it when that has moved.
-  void on_high_watermark(Offset high_watermark) { producers_.on_high_watermark(high_watermark); }
+  void on_high_watermark(Offset high_watermark) {
+    producers_.on_high_watermark(high_watermark);
+    witness_.note_high_watermark(high_watermark);
+  }
   const ProducerState& producers() const { return producers_; }
   ProducerState& producers() { return producers_; }
 

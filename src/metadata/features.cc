@@ -59,7 +59,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithJournal},
+    {kMoldauFeature, 0, kMoldauVersionWithConflicts},
     {kQuorumAcksFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},

@@ -4,7 +4,8 @@
 // Invariants
 //   NoTailAfterAbsence  such a log is truncated to its high watermark before its first fetch: compaction may have removed the
 //                       batches that show where it diverges
-//   NoGapAfterAbsence   such a log continues only without gaps until it is in sync: a gap may hide a tombstone or a marker
+//   NoGapAfterAbsence   such a log continues only without gaps until it is in sync: a gap may hide a tombstone or a marker.
+//                       The same holds for a log that a start could not prove to be current, such as one on a disk that returns
 #pragma once
 #include <utility>
 
@@ -17,8 +18,9 @@ class AssignmentContinuity {
   struct Standing {
     LeaderEpoch leader_epoch{0};
     PartitionEpoch partition_epoch{0};
-    bool adding = false;  // by a reassignment
-    bool member = false;  // it has been in sync since it was added
+    bool adding = false;        // by a reassignment
+    bool member = false;        // it has been in sync since it was added
+    bool clean_member = false;  // in the ISR or the ELR
   };
 
   // For each state of the partition that the broker applies. It may skip states.
@@ -31,7 +33,9 @@ class AssignmentContinuity {
     has_unchecked_tail_ = in_doubt_ && (has_unchecked_tail_ || may_have_returned);
     last_ = now;
   }
-  void on_empty_log() { in_doubt_ = false; }
+  void on_empty_log() { in_doubt_ = false, was_empty_ = true; }
+  // No offset was committed without a clean member, so compaction has not passed its end.
+  bool may_be_outdated() const { return !was_empty_ && !last_.clean_member; }
   bool in_doubt() const { return in_doubt_; }
   bool has_unchecked_tail() const { return has_unchecked_tail_; }
   bool take_unchecked_tail() { return std::exchange(has_unchecked_tail_, false); }
@@ -39,6 +43,7 @@ class AssignmentContinuity {
  private:
   Standing last_;
   bool in_doubt_ = false;
+  bool was_empty_ = false;
   bool has_unchecked_tail_ = false;
 };
 

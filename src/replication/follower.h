@@ -45,6 +45,7 @@ struct LogPosition {
   Offset start{0};
   bool durable = true;  // as far as flush.messages demands it
   Offset cleaned{-1};   // the log is compacted below it; -1: not reported
+  Offset defended{-1};  // it has refused to truncate below it; -1: it has not
   bool operator==(const LogPosition&) const = default;
 };
 
@@ -120,7 +121,7 @@ struct RestartPoint {
 };
 RestartPoint restart_point(const LeaderRange& leader, Offset log_end);
 
-// A follower's high watermark: what the leader says, within its own log. It may fall: a new leader may not know it yet.
+// A follower's high watermark: what it knows as committed, within its own log.
 Offset follower_high_watermark(Offset leaders, Offset log_start, Offset log_end);
 
 }  // namespace moldau

@@ -23,6 +23,7 @@ struct FetchPoint {  // what a request says of a partition
   LeaderEpoch current_epoch;
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
   Offset cleaned{-1};
+  Offset defended{-1};
   bool operator==(const FetchPoint&) const = default;
 };
 

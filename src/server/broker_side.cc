@@ -1,5 +1,7 @@
 #include "server/broker_side.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <utility>
@@ -32,19 +34,6 @@ std::vector<RegisteredListener> registered_listeners(const NodeOptions& options,
 
 std::string absolute_path(const std::string& path) {
   return std::filesystem::absolute(path).lexically_normal().string();
-}
-
-// The epoch that the broker had when it stopped; -1 unless every directory was closed in it: a replica whose log may have
-// lost its end can't be eligible to lead (KIP-966).
-BrokerEpoch epoch_of_clean_stop(const DataDirectories& directories) {
-  std::optional<int64_t> epoch;
-  for (size_t i = 0; i < directories.roots(); ++i) {
-    if (directories.failed(i)) return BrokerEpoch(-1);
-    const auto of_this = directories.root(i).clean_shutdown_broker_epoch();
-    if (!of_this || (epoch && *epoch != *of_this)) return BrokerEpoch(-1);
-    epoch = of_this;
-  }
-  return BrokerEpoch(epoch.value_or(-1));
 }
 
 std::string text_of(std::string_view key, const config::BrokerValues& values) {
@@ -166,6 +155,10 @@ void BrokerSide::build_partitions() {
     host.on_no_room = [this](const TopicPartition& id, const Error& error) {
       home_.post([this, id, error] { assignment_->on_no_room(id, error); });
     };
+    host.claim_accepted = false;  // until the response to the registration
+    host.on_conflict = [this](const TopicPartition& id, LeaderEpoch epoch, BrokerId replica) {
+      home_.post([this, id, epoch, replica] { assignment_->roles().on_conflict(id, epoch, replica); });
+    };
     host.on_room = [this](const TopicPartition& id) { home_.post([this, id] { assignment_->on_room(id); }); };
   }
   disks_ = std::make_unique<BrokerDisks>(
@@ -273,12 +266,8 @@ void BrokerSide::build_lifecycle() {
   lifecycle.has_tiered_store = tier_ != nullptr;
   lifecycle.rack = options_.rack;
   for (size_t i = 0; i < directories_->roots(); ++i) lifecycle.log_dirs.push_back(directory_id(i));
-  const BrokerEpoch crashed_in = directories_->witness().claimed_epoch();
-  claim_open_ = crashed_in.value >= 0;
-  lifecycle.previous_epoch = claim_open_ ? crashed_in : epoch_of_clean_stop(*directories_);
-  if (SyncedClaim& synced = parts_.storage.synced;
-      lifecycle.previous_epoch.value < 0 && !synced.replicas.empty()) {
-    claim_open_ = true;
+  lifecycle.previous_epoch = assignment_->verdicts().previous_epoch();
+  if (SyncedClaim& synced = parts_.storage.synced; assignment_->verdicts().claim_synced(synced.replicas)) {
     lifecycle.synced_topics = std::move(synced.replicas);
     lifecycle.synced_incarnations = synced.file.incarnations;
   }
@@ -292,9 +281,10 @@ void BrokerSide::build_lifecycle() {
   lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
     report_disks(heartbeat);
     repairs_->add_to(heartbeat);
-    heartbeat.log_ends = assignment_->log_ends().take();
-    return assignment_->log_ends().has_unsent();
+    return assignment_->roles().add_to(heartbeat);
   });
+  lifecycle_->on_registered(
+      [this](bool claim_refused) { assignment_->verdicts().on_registered(claim_refused); });
   drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
   reports_ = std::make_unique<DirectoryReports>(runtime_, parts_.controller, options_.node_id,
                                                 [this] { return lifecycle_->epoch(); });
@@ -360,7 +350,7 @@ void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic,
 }
 
 void BrokerSide::on_state(BrokerState state) {
-  if (state == BrokerState::kRunning) directories_->witness().arm(lifecycle_->epoch());
+  if (state == BrokerState::kRunning) assignment_->verdicts().on_unfenced(lifecycle_->epoch());
   // The response to the heartbeat may come before the image in which this broker is unfenced.
   if (state == BrokerState::kRunning)
     return parts_.follower.when_published(parts_.follower.replay().image().end().offset, [this] {
@@ -375,9 +365,17 @@ void BrokerSide::on_state(BrokerState state) {
 // The first image that has this very process registered has all its partitions. One before may lack some that it has logs
 // of, which would pass for strays: a node that follows the metadata log gets there in steps.
 void BrokerSide::apply(ImageChange change, io::Task done) {
+  const BrokerRegistration* registered = change.image->broker(options_.node_id);
+  const bool is_own = registered && registered->incarnation == incarnation_;
+  if (is_own && std::exchange(own_epoch_, registered->epoch) != registered->epoch)
+    replication_->following().fetchers->set_broker_epoch(own_epoch_);
+  if (follows_ && registered && registered->epoch > own_epoch_)
+    return events_.on_failed(
+        {ErrorCode::kStaleBrokerEpoch, fmt::format("another process has registered as broker {}, so this one "
+                                                   "stops. Do not start it again while the other one runs",
+                                                   options_.node_id.value)});
   if (!follows_) {
-    const BrokerRegistration* registered = change.image->broker(options_.node_id);
-    if (!registered || registered->incarnation != incarnation_) return done();
+    if (!is_own) return done();
     follows_ = true;
     change.delta = std::make_shared<const ClusterDelta>(
         ClusterDelta::between(std::make_shared<const ClusterImage>(), *change.image));
@@ -397,7 +395,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {
     synced_->end_image(change.image, *change.delta);
     report_directories(*change.image, *change.delta);
-    if (ready_ && assignment_->log_ends().has_unsent()) lifecycle_->heartbeat_soon();
+    if (ready_ && assignment_->roles().log_ends().has_unsent()) lifecycle_->heartbeat_soon();
     drain_->on_image(*change.image);
     share_coordinator_->apply(change);
     share_state_->apply(change);
@@ -412,45 +410,22 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
 // The logs are loaded now. A replica that has lost records would be elected with the unfencing, and the others cut theirs.
 void BrokerSide::get_ready(const ClusterImage& image) {
   std::map<TopicPartition, Uuid> lost;
-  for (const TopicPartition& id : assignment_->incomplete()) {
+  for (const TopicPartition& id : assignment_->verdicts().incomplete()) {
     const auto root = assignment_->root_of(id);
-    if (root && image.metadata_version().directory_assignment && image.partition(id)->replicas.size() > 1)
-      lost[id] = directory_id(*root);
+    if (image.metadata_version().directory_assignment) lost[id] = root ? directory_id(*root) : kLostDirectory;
   }
   reports_->report_lost(std::move(lost), [this] {
-    const auto ready = [this] {
+    if (stopping_) return;
+    assignment_->verdicts().settle([this](bool refuted) {
       if (stopping_) return;
-      if (claim_open_) settle_crash_claim();
+      if (refuted) {
+        incarnation_ = runtime_.random().uuid();
+        synced_->set_incarnation(incarnation_);
+        lifecycle_->register_as_unclean(incarnation_);
+      }
       lifecycle_->set_ready();
-    };
-    if (directories_->offline() > 0) return ready();  // the witness notes nothing then
-    directories_->pool(0).call(
-        home_,
-        [&files = runtime_.files(), roots = options_.log_dirs] {
-          return CrashWitness::fingerprint(files, roots);
-        },
-        lifetime_.guard([this, ready](const io::IoResult<int64_t>& fingerprint) {
-          directories_->witness().set_fingerprint(fingerprint);
-          ready();
-        }));
+    });
   });
-}
-
-// The broker has been fenced so far, so no election has relied on its claim.
-void BrokerSide::settle_crash_claim() {
-  claim_open_ = false;
-  const std::string& doubt = directories_->witness().doubt();
-  if (doubt.empty() && directories_->witness().claimed_epoch().value < 0)
-    return runtime_.logger().info("log",
-                                  "the replicas of topics with flush.messages=1 were registered as synced");
-  if (doubt.empty())
-    return runtime_.logger().info("log", "the logs are whole after the crash in broker epoch " +
-                                             std::to_string(directories_->witness().claimed_epoch().value));
-  runtime_.logger().warn("log", "the last stop counts as unclean: " + doubt +
-                                    ". Registering again when the session has expired");
-  incarnation_ = runtime_.random().uuid();
-  synced_->set_incarnation(incarnation_);
-  lifecycle_->register_as_unclean(incarnation_);
 }
 
 void BrokerSide::start_upkeep() {
@@ -471,7 +446,7 @@ void BrokerSide::start_upkeep() {
 void BrokerSide::begin_shutdown() {
   stopping_ = true;
   const auto shut_down = [this] {
-    assignment_->begin_shutdown();
+    assignment_->roles().begin_shutdown();
     lifecycle_->begin_shutdown();
   };
   if (lifecycle_->state() != BrokerState::kRunning) return shut_down();
@@ -502,8 +477,7 @@ void BrokerSide::close_logs(std::function<void()> done) {
   share_coordinator_->close([] {});
   transactions_->close([this, done = std::move(done)] {
     groups_->close([this, done] {
-      assignment_->close(claim_open_ ? -1 : lifecycle_->epoch().value, [this, done](Status closed) {
-        directories_->witness().close();
+      assignment_->close(lifecycle_->epoch().value, [this, done](Status closed) {
         if (!closed) runtime_.logger().error("log", closed.error().message);
         done();
       });

@@ -105,7 +105,6 @@ class BrokerSide final : public ImageSubscriber {
   Uuid directory_id(size_t root) const;
   void on_state(BrokerState state);
   void get_ready(const ClusterImage& image);
-  void settle_crash_claim();
   void close_logs(std::function<void()> done);
 
   Parts parts_;
@@ -144,9 +143,7 @@ class BrokerSide final : public ImageSubscriber {
   bool follows_ = false;  // an image has this process: from then on changes are followed
   bool ready_ = false;
   bool stopping_ = false;
-  bool claim_open_ =
-      false;  // it claims replicas as complete after a crash, and recovery has yet to confirm that
-  io::Lifetime lifetime_;
+  BrokerEpoch own_epoch_{-1};  // of the last registration of this process that an image has shown
 };
 
 }  // namespace moldau::server

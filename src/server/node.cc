@@ -368,8 +368,10 @@ void Node::Core::serve_controllers() {
   storage_service_ =
       make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
   storage_service_->report_disks([this] { return disks_.online(); });
-  if (broker_)
+  if (broker_) {
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
+    storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });
+  }
   if (TierSide* tier = broker_ ? broker_->tier() : nullptr)
     storage_service_->report_tier([tier](auto done) { tier->describe(std::move(done)); });
   services_->storage = storage_service_.get();

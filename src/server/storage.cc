@@ -57,7 +57,8 @@ RaftOptions raft_options(const NodeOptions& options, const NodeIdentity& identit
 // Of two directories for one partition nobody can say which is the right one, and of one whose partition.metadata can't be
 // read nobody can say whose it is: a person has to decide.
 Status check_logs(const std::vector<std::unique_ptr<LogDirectory>>& directories) {
-  using Key = std::tuple<LogDirectoryKind, std::string, PartitionId>;
+  // The metadata decides between current logs in different directories.
+  using Key = std::tuple<const LogDirectory*, std::string, PartitionId>;
   std::map<Key, std::string> paths;
   for (const auto& directory : directories) {
     for (const FoundLog& log : directory->found()) {
@@ -68,7 +69,8 @@ Status check_logs(const std::vector<std::unique_ptr<LogDirectory>>& directories)
         return fail(ErrorCode::kKafkaStorageError,
                     log.topic_id_problem + ". This file identifies the topic of the log in " + path +
                         ". Restore the file, or move the directory away");
-      const auto [other, first] = paths.emplace(Key{kind, log.parsed.topic, log.parsed.partition}, path);
+      const LogDirectory* scope = kind == LogDirectoryKind::kFuture ? nullptr : directory.get();
+      const auto [other, first] = paths.emplace(Key{scope, log.parsed.topic, log.parsed.partition}, path);
       if (!first)
         return fail(ErrorCode::kKafkaStorageError,
                     "Duplicate log directories for " +

@@ -62,10 +62,11 @@ TEST_F(StorageTest, FormattingAReplacedMetadataDirectoryDoesNotHideTheLoss) {
   EXPECT_TRUE(*is_metadata_log_lost(disk(), "/m"));
 }
 
-TEST_F(StorageTest, TwoDirectoriesForOnePartitionAreRefused) {
+TEST_F(StorageTest, TwoDirectoriesForOnePartitionAreLeftToTheMetadata) {
+  ASSERT_EQ(refusal(), "");  // formats the directories
   make("/a/t-0", good_);
   make("/b/t-0", good_);
-  EXPECT_NE(refusal().find("Duplicate log directories for t-0: /a/t-0 and /b/t-0"), std::string::npos);
+  EXPECT_EQ(refusal(), "");
 }
 
 TEST_F(StorageTest, TwoSpellingsOfOnePartitionAreRefused) {

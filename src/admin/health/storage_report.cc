@@ -75,6 +75,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("scrubbed_ms", report.scrubbed_ms);
   member("full_disks", report.full_disks);
   member("stuck_dead_letters", report.stuck_dead_letters);
+  member("stuck_replicas", report.stuck_replicas);
   member("cleanup_paused", report.cleanup_paused);
   member("scrub", report.scrub);
   member("controllers", report.controllers);

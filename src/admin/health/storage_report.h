@@ -70,6 +70,7 @@ struct StorageReport {
   std::vector<std::string> stuck_dead_letters = {};  // messages
   bool cleanup_paused = false;                       // for the whole cluster
   TierReport tier = {};
+  std::vector<std::string> stuck_replicas = {};  // messages
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

@@ -169,6 +169,9 @@ Verdict judge_health(const ClusterState& state) {
     }
   }
   add_tls_failures(verdict, state, std::nullopt);
+  for (const auto& [node, report] : state.storage)
+    for (const std::string& message : report.stuck_replicas)
+      verdict.reasons.push_back({"stuck_replica", message});
   add_offline_replicas(verdict, state);
   add_partitions(verdict, state, kHealthFaults, health_fault);
   add_damage(verdict, state);

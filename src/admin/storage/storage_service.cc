@@ -193,6 +193,7 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     for (const auto& [id, target] : peers_.targets(*image))
       if (!image->broker(id)) report.controllers.push_back(id.value);
     if (stuck_dead_letters_) report.stuck_dead_letters = stuck_dead_letters_();
+    if (stuck_replicas_) report.stuck_replicas = stuck_replicas_();
     const std::string* paused = image->config(ConfigType::kBroker, "", kCleanupPaused);
     report.cleanup_paused = paused && *paused == "true";
     if (disks_)

@@ -40,6 +40,7 @@ class StorageService final : public ports::StoragePort {
   void report_disks(Disks disks) { disks_ = std::move(disks); }
   using Messages = std::function<std::vector<std::string>()>;
   void report_dead_letters(Messages stuck) { stuck_dead_letters_ = std::move(stuck); }
+  void report_replicas(Messages stuck) { stuck_replicas_ = std::move(stuck); }
   void report_tier(ports::TierSampler sampler) { tier_ = std::move(sampler); }
   void reconfigure(const config::BrokerValues& values);
   void add_metrics(metrics::Registry& registry);
@@ -68,7 +69,7 @@ class StorageService final : public ports::StoragePort {
   Scrubber scrubber_;
   StoragePeers peers_;
   Disks disks_;
-  Messages stuck_dead_letters_;
+  Messages stuck_dead_letters_, stuck_replicas_;
   ports::TierSampler tier_;
   std::optional<Error> unavailable_;
   std::map<uint64_t, Done> requests_;

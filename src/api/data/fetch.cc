@@ -88,7 +88,8 @@ void put_positions(const FetchRequest& request, TopicNames& names, FetchSession&
                         .current_leader_epoch = epoch_given(p.current_leader_epoch),
                         .last_fetched_epoch = epoch_given(p.last_fetched_epoch),
                         .log_start = Offset(p.log_start_offset),
-                        .cleaned_offset = Offset(p.cleaned_offset)});
+                        .cleaned_offset = Offset(p.cleaned_offset),
+                        .defended_offset = Offset(p.defended_offset)});
     }
   }
 }

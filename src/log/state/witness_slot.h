@@ -2,6 +2,7 @@
 // A crash may come between two stores. The mixture still covers every append that had returned.
 // Owner: the log's. A slot without memory ignores the calls that change it.
 #pragma once
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -33,7 +34,9 @@ class WitnessSlot {
     store(kEnd, extent.end.value);
     store(kLastEpoch, extent.last_epoch.value);
     store(kBytes, extent.bytes);
+    if (words_ && extent.end.value < load(kHighWatermark)) note_high_watermark(extent.end);
   }
+  void note_high_watermark(Offset offset) { store(kHighWatermark, offset.value); }
   void note_failure() { store(kFailed, 1); }
 
   Uuid topic_id() const {
@@ -43,10 +46,11 @@ class WitnessSlot {
   LogExtent extent() const {
     return {Offset(load(kEnd)), LeaderEpoch(static_cast<int32_t>(load(kLastEpoch))), load(kBytes)};
   }
+  Offset high_watermark() const { return std::min(Offset(load(kHighWatermark)), Offset(load(kEnd))); }
   bool has_failed() const { return load(kFailed) != 0; }
 
  private:
-  enum Word { kTopicHigh, kTopicLow, kPartition, kEnd, kLastEpoch, kBytes, kFailed };
+  enum Word { kTopicHigh, kTopicLow, kPartition, kEnd, kLastEpoch, kBytes, kFailed, kHighWatermark };
 
   // Volatile, because the reader is the next process.
   void store(Word word, int64_t value) {

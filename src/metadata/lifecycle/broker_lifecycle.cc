@@ -115,7 +115,8 @@ void BrokerLifecycle::on_heartbeat(Instant now, const protocol::BrokerHeartbeatR
 
 void BrokerLifecycle::on_failure(Instant now, ErrorCode error) {
   in_flight_ = again_ = false;
-  if (error == ErrorCode::kStaleBrokerEpoch) registered_ = false;
+  if (error == ErrorCode::kStaleBrokerEpoch && (state_ == BrokerState::kStarting || listed_epoch_ < epoch_))
+    registered_ = false;
   Duration wait = kFirstRetry;
   const Duration longest = std::max(options_.session_timeout, kFirstRetry);
   if (error == ErrorCode::kDuplicateBrokerRegistration)

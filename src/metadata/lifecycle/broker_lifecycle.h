@@ -15,7 +15,8 @@
 //   L2  after a failure the next request waits: 100 ms, doubled up to the session timeout; always 100 ms after
 //       DUPLICATE_BROKER_REGISTRATION
 //   L3  nothing is sent while no controller is known; a new one hears at once from who has been waiting
-//   L4  a broker whose registration isn't known any more (STALE_BROKER_EPOCH) registers again
+//   L4  a broker whose registration isn't known any more (STALE_BROKER_EPOCH) registers again, once its metadata shows that no
+//       successor has its id
 //   L5  a running broker renews an outdated registration, with a heartbeat between any two attempts
 #pragma once
 #include <optional>
@@ -85,6 +86,8 @@ class BrokerLifecycle {
   void heartbeat_soon(Instant now);  // there are log ends to report
   // The registration lacks fields that the current metadata.version has.
   void set_registration_outdated(bool outdated) { outdated_ = outdated; }
+  // Of the registration with this broker's id in its metadata; -1: there is none.
+  void set_listed_epoch(BrokerEpoch epoch) { listed_epoch_ = epoch; }
 
   void on_registered(Instant now, BrokerEpoch epoch);
   void on_heartbeat(Instant now, const protocol::BrokerHeartbeatResponse& response);
@@ -109,6 +112,7 @@ class BrokerLifecycle {
   BrokerLifecycleOptions options_;
   BrokerState state_ = BrokerState::kNotRunning;
   BrokerEpoch epoch_{-1};
+  BrokerEpoch listed_epoch_{-1};
   bool registered_ = false;  // and not refused since
   bool ever_registered_ = false;
   bool outdated_ = false;

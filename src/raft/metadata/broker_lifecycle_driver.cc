@@ -89,6 +89,7 @@ void BrokerLifecycleDriver::send(protocol::BrokerRegistrationRequest request) {
       lifetime_.guard([this](Result<ports::Kept<protocol::BrokerRegistrationResponse>> answer) {
         if (answer) {
           const BrokerEpoch epoch(answer->message.broker_epoch);
+          if (on_registered_) on_registered_(answer->message.claim_refused);
           broker_.on_registered(now(), epoch);
           // Its epoch is the offset of the registration.
           follower_.when_published(Offset(epoch.value + 1), lifetime_.guard([this] {
@@ -138,6 +139,8 @@ void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
         } else {
           runtime_.logger().limited(io::Level::kWarn, kComponent,
                                     "a heartbeat failed: " + answer.error().message);
+          const BrokerRegistration* listed = follower_.images().current(lane_).broker(broker_.options().id);
+          broker_.set_listed_epoch(listed ? listed->epoch : BrokerEpoch(-1));
           broker_.on_failure(now(), answer.error().code);
         }
         poll();

@@ -32,6 +32,9 @@ class BrokerLifecycleDriver final : public RaftListener {
   // Adds log ends to each heartbeat. It returns whether more are waiting for the next one.
   using LogEndSource = std::function<bool(protocol::BrokerHeartbeatRequest&)>;
   void set_log_end_source(LogEndSource source) { log_ends_ = std::move(source); }
+  void on_registered(std::function<void(bool claim_refused)> listener) {
+    on_registered_ = std::move(listener);
+  }
   void heartbeat_soon();
   void restart_registration_timeout() { broker_.restart_registration_timeout(now()); }
   // RaftListener; add it to raft after the controller.
@@ -56,6 +59,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   BrokerLifecycle broker_;
   OnState on_state_;
   LogEndSource log_ends_;
+  std::function<void(bool)> on_registered_;
   std::string config_arguments_;  // for with_config_arguments()
   BrokerState logged_ = BrokerState::kNotRunning;
   Instant log_duplicate_at_{};

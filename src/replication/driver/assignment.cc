@@ -3,33 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "base/assert.h"
 #include "base/history_number.h"
-#include "replication/driver/assignment_step.h"
+#include "metadata/conflicts/advice.h"
+#include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
 
-const TopicPartition& id_of(const TopicPartition& id) {
-  return id;
-}
-template <class Value>
-const TopicPartition& id_of(const std::pair<const TopicPartition, Value>& item) {
-  return item.first;
-}
-
-// Of a map or a set by partition.
-template <class Ids>
-std::vector<TopicPartition> of_topic(const Ids& ids, const Uuid& topic_id) {
-  std::vector<TopicPartition> out;
-  for (auto it = ids.lower_bound({topic_id, PartitionId(INT32_MIN)});
-       it != ids.end() && id_of(*it).topic_id == topic_id; ++it)
-    out.push_back(id_of(*it));
-  return out;
-}
+using Retry = LogOpener::Retry;
 
 // A follower depends on its leader's registration, and a leader on those of its followers.
 bool depends_on_any(const PartitionRegistration& partition, BrokerId self,
@@ -48,22 +33,34 @@ bool lists_partition(const ClusterDelta& delta, const TopicPartition& id) {
   return change != delta.topics.end() && change->second.partitions.contains(id.partition);
 }
 
+// Whether settles_conflicts() may have changed for some partition.
+bool changes_a_release(const ClusterDelta& delta, const ClusterImage& after) {
+  const auto is_older = [](const auto* node) { return node && !has_conflicts_version(node->features); };
+  return std::ranges::any_of(
+             delta.brokers,
+             [&](BrokerId id) { return is_older(delta.before->broker(id)) != is_older(after.broker(id)); }) ||
+         std::ranges::any_of(delta.controllers, [&](BrokerId id) {
+           return delta.before->controllers().size() == 0 || after.controllers().size() == 0 ||
+                  is_older(delta.before->controllers().find(id)) != is_older(after.controllers().find(id));
+         });
+}
+
 }  // namespace
 
 Assignment::Assignment(Parts parts)
-    : p_(std::move(parts)),
+    : replicas_(std::move(parts),
+                [this](bool awaited) {
+                  if (replicas_.is_closing()) return idle();
+                  if (awaited) retry_offline(Retry::kAtOnce);
+                }),
       checkpoints_(p_.directories, p_.logger,
                    [this](size_t root, const Error& error) { fail_root(root, error); }),
-      writer_({p_.lane, p_.directories, p_.partitions, checkpoints_, hosted_, losses_, moves_,
+      writer_({p_.lane, p_.directories, p_.partitions, checkpoints_, table(), verdicts_.losses(), moves_,
                [this](size_t root) { return unchecked_high_watermarks(root); }, [this] { remover_.hurry(); },
                [this](const TopicPartition& id) {
                  on_no_room(id, {ErrorCode::kKafkaStorageError,
                                  "cannot write the checkpoint files: No space left on device"});
                }}),
-      background_(p_.directories.roots(),
-                  [this](Creation creation, io::Task done) {
-                    create_in_background(std::move(creation), std::move(done));
-                  }),
       remover_({p_.lane, p_.logger, p_.random, p_.directories, p_.partitions,
                 [this](size_t root, const Error& error) { fail_root(root, error); }, p_.unassigned}) {}
 
@@ -71,23 +68,41 @@ Assignment::Assignment(Parts parts)
 // in a missing directory.
 OffsetCheckpoint Assignment::unchecked_high_watermarks(size_t root) const {
   const OffsetCheckpoint& known = checkpoints_.of(root, CheckpointKind::kHighWatermark);
-  if (first_) return known;
+  if (opener_.is_starting()) return known;
   OffsetCheckpoint unchecked;
-  for (const TopicPartition& id : lost_) {
-    const TopicImage* topic = image_->topic(id.topic_id);
-    if (const auto at = topic ? known.find({topic->name, id.partition}) : known.end(); at != known.end())
-      unchecked.insert(*at);
-  }
+  for (const LogState state : {LogState::kLost, LogState::kMissing})
+    for (const TopicPartition& id : table().in_state(state)) {
+      const TopicImage* topic = replicas_.image().topic(id.topic_id);
+      if (const auto at = topic ? known.find({topic->name, id.partition}) : known.end(); at != known.end())
+        unchecked.insert(*at);
+    }
   return unchecked;
 }
 
 std::optional<size_t> Assignment::root_of(const TopicPartition& id) const {
-  const auto at = hosted_.find(id);
-  if (at != hosted_.end()) return moves_.announced_root(id).value_or(at->second.place.root);
-  // A loss is reported even if a full disk has refused the new log.
-  if (const auto loss = losses_.unreported().find(id); loss != losses_.unreported().end())
-    return loss->second.root;
-  return background_.root_of(id);
+  const LogState state = table().state(id);
+  if (state == LogState::kHosted) return moves_.announced_root(id).value_or(table().log(id).place.root);
+  const bool is_placed =
+      state == LogState::kQueued || (state == LogState::kOpening && !table().log(id).topic.empty());
+  return is_placed ? std::optional(table().log(id).place.root) : std::nullopt;
+}
+
+std::vector<std::string> Assignment::stuck_replicas() const {
+  constexpr size_t kMostNamed = 20;
+  std::vector<TopicPartition> ids = table().in_state(LogState::kMissing);
+  ids.insert(ids.begin(), roles_.defended().begin(), roles_.defended().end());
+  std::vector<std::string> messages;
+  for (const TopicPartition& id : ids | std::views::take(kMostNamed)) {
+    const PartitionRegistration* partition = replicas_.assigned(id);
+    if (!partition) continue;
+    const std::string& topic = table().log(id).topic;
+    messages.push_back(table().hosted(id) ? describe_conflict(topic, id.partition, *partition)
+                                          : describe_missing_log(topic, id.partition, p_.self));
+  }
+  if (ids.size() > kMostNamed)
+    messages.push_back(
+        fmt::format("broker {} has {} more such replicas", p_.self.value, ids.size() - kMostNamed));
+  return messages;
 }
 
 // ---- steps
@@ -95,185 +110,171 @@ std::optional<size_t> Assignment::root_of(const TopicPartition& id) const {
 void Assignment::apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta,
                        io::Task done) {
   ASSERT(p_.lane.inside(), "the assignment belongs to the control lane");
-  if (closing_) return;
-  auto step = std::make_shared<Step>();
-  step->image = std::move(image);
-  step->delta = std::move(delta);
-  step->done = std::move(done);
-  if (stepping_)
-    waiting_step_ = std::move(step);
+  if (replicas_.is_closing()) return;
+  Change change{std::move(image), std::move(delta), std::move(done)};
+  if (running_)
+    waiting_ = std::move(change);
   else
-    run(step);
+    run(std::move(change));
 }
 
-void Assignment::run(const std::shared_ptr<Step>& step) {
-  stepping_ = true;
-  image_ = step->image;
-  losses_.forget_if([&](const TopicPartition& id) { return !is_ours(*image_, id); });
-  if (p_.following.fetchers)
-    if (const BrokerRegistration* own = step->image->broker(p_.self))
-      p_.following.fetchers->set_broker_epoch(own->epoch);
-  run_phase(*step, Phase::kRemove);
+void Assignment::run(Change change) {
+  replicas_.set_image(change.image);
+  running_ = std::move(change);
+  verdicts_.losses().forget_if([&](const TopicPartition& id) { return !replicas_.assigned(id); });
+  run_phase(Phase::kRemove, {});
 }
 
-// Whoever has something pending holds the phase. If the phase held itself, one that never ends would leak.
-void Assignment::run_phase(Step& before, Phase phase) {
-  auto step = std::make_shared<Step>();
-  step->image = before.image;
-  step->delta = before.delta;
-  step->done = std::move(before.done);
-  step->orders = std::exchange(before.orders, {});
-  step->creations.resize(p_.directories.roots());
-  step->begin([this, &ended = *step, phase] {
+void Assignment::run_phase(Phase phase, std::vector<Step::Order> orders) {
+  const StepHold step = replicas_.begin_step([this, phase](Step& ended) {
     stall_timer_.cancel();
-    if (phase == Phase::kCheckpoint || closing_) return finish(ended);
-    run_phase(ended, static_cast<Phase>(std::to_underlying(phase) + 1));
+    if (phase == Phase::kCheckpoint || replicas_.is_closing()) return finish(ended);
+    run_phase(static_cast<Phase>(std::to_underlying(phase) + 1), std::exchange(ended.orders(), {}));
   });
-  const bool first = first_;
+  step->orders() = std::move(orders);
+  const bool first = opener_.is_starting();
   switch (phase) {
-    case Phase::kRemove: remove_deleted(step), remove_moved(step); break;
-    case Phase::kUpdate: update_changed(step); break;
-    case Phase::kAdd: add_new(step); break;
-    case Phase::kCheckpoint: {
-      if (std::exchange(first_, false)) {
-        for (const auto& [name, found] : std::exchange(found_.current, {}))
-          remover_.dispose(*image_, found.root, found.log, "is not assigned to this broker in the metadata");
-        writer_.start();
-        restart_moves();
-      }
-      const BrokerRegistration* own = image_->broker(p_.self);
-      const bool released = own && !own->fenced && losses_.on_reported();  // A6
-      if (!std::exchange(checkpoint_after_step_, false) && !released) break;
-      ++step->pending;
-      checkpoint([step] { step->finish_one(); });
-    }
+    case Phase::kRemove: remove_unassigned(*step); break;
+    case Phase::kUpdate: update_changed(*step); break;
+    case Phase::kAdd: add_new(*step); break;
+    case Phase::kCheckpoint: checkpoint_if_due(*step); break;
   }
-  if (!first && step->pending > 1) watch(step);
-  step->finish_one();
+  if (!first && step->holds() > 1) watch(step->weak_from_this());
 }
 
 // A7
-void Assignment::watch(const std::shared_ptr<Step>& step) {
-  stall_timer_ = p_.lane.after(kStalledAfter, [this, weak = std::weak_ptr(step)] {
-    const auto running = weak.lock();
+void Assignment::watch(const std::weak_ptr<Step>& step) {
+  stall_timer_ = p_.lane.after(kStalledAfter, [this, step] {
+    const auto running = step.lock();
     if (!running) return;
-    if (std::exchange(running->progressed, false)) return watch(running);
+    if (running->take_progress()) return watch(running);
     p_.logger.limited(
         io::Level::kWarn, "log",
         fmt::format("a disk or a lane is stalled: applying the metadata goes on without {} partitions",
-                    running->pending));
-    std::exchange(running->next, {})();
+                    running->holds()));
+    running->end();
   });
 }
 
 void Assignment::finish(Step& step) {
-  stepping_ = false;
-  if (closing_) return idle();
-  start_following(step);
-  if (!offline_.empty()) retry_later();
-  background_.start();
-  if (const auto waiting = std::exchange(waiting_step_, {})) run(waiting);
-  if (step.done) std::exchange(step.done, {})();
+  io::Task done = std::move(running_->done);
+  running_.reset();
+  if (replicas_.is_closing()) return idle();
+  roles_.start_following(step);
+  retry_offline(Retry::kLater);
+  opener_.start_background();
+  if (waiting_) run(*std::exchange(waiting_, std::nullopt));
+  if (done) done();
 }
 
-// A7
-void Assignment::release(const LogName& name) {
-  const auto at = busy_.find(name);
-  if (--at->second.users > 0) return;
-  elsewhere_ |= busy_.extract(at).mapped().awaited;
-  if (closing_) return idle();
-  if (!stepping_ && !offline_.empty()) retry_later();
+void Assignment::retry_offline(Retry when) {
+  constexpr Duration kRetryAfter = std::chrono::seconds(10);
+  retry_ = std::max(retry_, when);
+  if (running_ || replicas_.is_closing() || table().count(LogState::kOffline) == 0)
+    return;  // a step's end looks again
+  const Duration delay = retry_ == Retry::kLater ? kRetryAfter : from_ms(kRetryAfterShortageMs);
+  retry_timer_ = p_.lane.after(retry_ == Retry::kAtOnce ? Duration() : delay, [this] {
+    if (running_ || replicas_.is_closing()) return;
+    retry_ = Retry::kLater;
+    run({replicas_.shared_image(), std::make_shared<const ClusterDelta>(), {}});
+  });
 }
 
 // ---- the end
 
 void Assignment::close(int64_t broker_epoch, DataDirectories::Done done) {
   ASSERT(p_.lane.inside(), "the assignment belongs to the control lane");
-  closing_ = true;
-  *loads_cancelled_ = true;
+  replicas_.begin_closing();
   if (p_.following.fetchers) p_.following.fetchers->stop();
   writer_.stop();
   moves_.stop();
   retry_timer_.cancel();
-  for (size_t root = 0; root < p_.directories.roots(); ++root) background_.cancel_queued(root);
-  log_closing_.emplace(
-      LogClosing::Parts{p_.lane, p_.logger, p_.directories, p_.partitions, broker_epoch, std::move(done)});
+  auto on_closed = [&witness = p_.directories.witness(), done = std::move(done)](Status closed) mutable {
+    witness.close();
+    done(std::move(closed));
+  };
+  log_closing_.emplace(LogClosing::Parts{p_.lane, p_.logger, p_.directories, p_.partitions,
+                                         verdicts_.epoch_to_close_in(BrokerEpoch(broker_epoch)).value,
+                                         std::move(on_closed)});
   remover_.stop();
-  load_retries_.hurry();
+  opener_.stop();
   idle();
 }
 
 // Once nothing is under way any more.
 void Assignment::idle() {
-  if (stepping_ || !busy_.empty() || !log_closing_ || std::exchange(closed_, true)) return;
-  log_closing_->keep_unloaded(found_, checkpoints_);
-  log_closing_->keep_losses(losses_);
+  if (running_ || replicas_.uses_names() || !log_closing_ || std::exchange(closed_, true)) return;
+  log_closing_->keep_unloaded(opener_.found(), checkpoints_);
+  log_closing_->keep_losses(verdicts_.losses());
   for (size_t root = 0; root < p_.directories.roots(); ++root)
     log_closing_->keep_high_watermarks(root, unchecked_high_watermarks(root));
-  log_closing_->start(std::exchange(hosted_, {}), moves_.targets());
+  const std::vector<TopicPartition> hosted = table().in_state(LogState::kHosted);
+  const ReplicaTable closing = table();
+  for (const TopicPartition& id : hosted) replicas_.set(id, LogState::kAbsent);
+  log_closing_->start(closing, moves_.targets());
 }
 
 // ---- 1: deleted topics, and partitions that moved away
 
-void Assignment::remove_deleted(const std::shared_ptr<Step>& step) {
-  step->delta->each_topic(TopicChange::Kind::kDeleted, [&](const Uuid& topic_id, const TopicChange&) {
-    for (const TopicPartition& id : of_topic(hosted_, topic_id)) remove_one(step, id);
-    for (const TopicPartition& id : background_.of_topic(topic_id)) take_from_background(step, id);
-    auto not_here = of_topic(offline_, topic_id);
-    for (const TopicPartition& id : of_topic(lost_, topic_id)) not_here.push_back(id);
-    for (const TopicPartition& id : not_here) {
-      lost_.erase(id);
-      set_offline(id, false);
-    }
-  });
+std::vector<TopicPartition> Assignment::changed_partitions() const {
+  std::vector<TopicPartition> ids;
+  for (const auto& [topic_id, change] : running_->delta->topics) {
+    if (change.kind == TopicChange::Kind::kDeleted)
+      std::ranges::copy(table().of_topic(topic_id), std::back_inserter(ids));
+    for (const PartitionId partition : change.partitions) ids.push_back({topic_id, partition});
+  }
+  return ids;
 }
 
-void Assignment::remove_moved(const std::shared_ptr<Step>& step) {
-  step->delta->each_topic(TopicChange::Kind::kChanged, [&](const Uuid& topic_id, const TopicChange& change) {
-    for (PartitionId partition : change.partitions) {
-      const TopicPartition id{topic_id, partition};
-      if (is_ours(*step->image, id)) continue;
-      if (hosted_.contains(id)) remove_one(step, id);
-      take_from_background(step, id);
-      lost_.erase(id);
-      if (offline_.contains(id)) set_offline(id, false);
+void Assignment::remove_unassigned(Step& step) {
+  std::vector<TopicPartition> not_hosted;
+  for (const TopicPartition& id : changed_partitions()) {
+    const LogAction action = replicas_.assigned(id) ? LogAction::kNone : next_action(table().state(id), {});
+    if (action == LogAction::kNone) continue;
+    if (action != LogAction::kRemove) {
+      not_hosted.push_back(id);
+      continue;
     }
-  });
-}
-
-void Assignment::remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id) {
-  const Hosted hosted = hosted_.extract(id).mapped();
-  log_ends_.forget(id);
-  log_ends_.forget_shortfall(id);
-  unfollow(id);
-  moves_.on_removed(id);
-  ++step->pending;
-  const LogName name(hosted.topic, id.partition);
-  ++busy_[name].users;
-  PartitionLane& lane = p_.partitions.lane(hosted.lane);
-  lane.lane().run([this, step, id, name, &lane] {
-    const auto partition = lane.find(id);
-    lane.remove(id);
-    partition->retire([this, step, name, partition] {
-      p_.lane.run([this, step, name, log = partition->take_log()]() mutable {
-        set_deleted_aside(step, name, std::move(log));
-        release(name);
+    const LogName name(table().log(id).topic, id.partition);
+    replicas_.set(id, LogState::kAbsent);
+    roles_.forget(id);
+    moves_.on_removed(id);
+    replicas_.use_name(name);
+    PartitionLane& lane = replicas_.lane_of(id);
+    auto set_aside = [this, hold = step.hold(), name,
+                      after_rollback = is_rollback(*running_->delta, replicas_.image())](
+                         std::unique_ptr<Log> log) mutable {
+      set_deleted_aside(*hold, name, std::move(log), after_rollback);
+      replicas_.release_name(name);
+      hold.release();
+    };
+    lane.lane().run([&home = p_.lane, &lane, id, set_aside = std::move(set_aside)]() mutable {
+      const auto partition = lane.find(id);
+      lane.remove(id);
+      partition->retire([&home, partition, set_aside = std::move(set_aside)]() mutable {
+        home.run([set_aside = std::move(set_aside), log = partition->take_log()]() mutable {
+          set_aside(std::move(log));
+        });
       });
     });
-  });
+  }
+  opener_.place(step, not_hosted);
 }
 
-// Ends one thing that the step waits for.
-void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, const LogName& name,
-                                   std::unique_ptr<Log> log) {
+void Assignment::discard_log(Step& step, const LogName& name, std::unique_ptr<Log> log) {
+  set_deleted_aside(step, name, std::move(log), false);
+}
+
+void Assignment::set_deleted_aside(Step& step, const LogName& name, std::unique_ptr<Log> log,
+                                   bool after_rollback) {
   const DataDirectories::Place place = p_.directories.place_of(*log);  // a move may just have changed it
   const int64_t delay_ms = log->options().file_delete_delay_ms;
-  ++busy_[name].users;
-  io::Task renamed = [this, step, name] {
-    release(name);
-    step->finish_one();
+  replicas_.use_name(name);
+  auto renamed = [this, hold = step.hold(), name](auto... /*outcome*/) mutable {
+    replicas_.release_name(name);
+    hold.release();
   };
-  if (step->delta && is_rollback(*step->delta, *step->image))  // A3
+  if (after_rollback)  // A3
     return remover_.rename_to_stray(place, "is not assigned to this broker in the recovered metadata",
                                     std::move(log), std::move(renamed));
   remover_.rename_and_remove(place, delay_ms, std::move(log), std::move(renamed));
@@ -281,118 +282,150 @@ void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, const LogN
 
 // ---- 2: changes
 
-void Assignment::update_changed(const std::shared_ptr<Step>& step) {
-  bool all = false;  // the broker's own configuration is behind every topic's
+void Assignment::update_changed(Step& step) {
+  const ClusterDelta& delta = *running_->delta;
+  const ClusterImage& image = replicas_.image();
+  bool all = changes_a_release(delta, image);
   std::set<Uuid> topics;
-  for (const ConfigResource& resource : step->delta->configs) {
-    if (resource.type == ConfigType::kBroker) all = true;
+  for (const ConfigResource& resource : delta.configs) {
+    if (resource.type == ConfigType::kBroker)
+      all = true;  // the broker's own configuration is behind every topic's
     if (resource.type != ConfigType::kTopic) continue;
-    if (const TopicImage* topic = step->image->topic(resource.name)) topics.insert(topic->id);
+    if (const TopicImage* topic = image.topic(resource.name)) topics.insert(topic->id);
   }
   const auto reconfigured = [&](const Uuid& topic_id) { return all || topics.contains(topic_id); };
-  for (const auto& [topic_id, change] : step->delta->topics) {
-    if (change.kind != TopicChange::Kind::kChanged || reconfigured(topic_id)) continue;
-    for (PartitionId partition : change.partitions) {
-      if (hosted_.contains({topic_id, partition})) update_one(step, {topic_id, partition}, false);
-    }
-  }
-  const std::set<BrokerId>& brokers = step->delta->brokers;
-  if (!all && topics.empty() && brokers.empty()) return;
-  for (const auto& [id, hosted] : hosted_) {
+  for (const TopicPartition& id : changed_partitions())
+    if (table().hosted(id) && !reconfigured(id.topic_id)) roles_.update(step, id, false);
+  if (!all && topics.empty() && delta.brokers.empty()) return;
+  for (const TopicPartition& id : table().in_state(LogState::kHosted)) {
     if (reconfigured(id.topic_id))
-      update_one(step, id, true);
-    else if (!brokers.empty() && !lists_partition(*step->delta, id) &&
-             depends_on_any(*step->image->partition(id), p_.self, brokers))
-      update_one(step, id, false);
+      roles_.update(step, id, true);
+    else if (!lists_partition(delta, id) && depends_on_any(*image.partition(id), p_.self, delta.brokers))
+      roles_.update(step, id, false);
   }
 }
 
-const TopicOptions& Assignment::options_of(const std::shared_ptr<const ClusterImage>& image,
-                                           const std::string& topic) {
-  LastOptions& last = last_options_;
-  if (last.image != image || last.topic != topic) last = {image, topic, p_.options_of(*image, topic)};
-  return last.options;
+// ---- 3: new partitions
+
+void Assignment::add_new(Step& step) {
+  const ClusterDelta& delta = *running_->delta;
+  std::vector<TopicPartition> ids = table().in_state(LogState::kOffline);
+  const auto add = [&](const TopicPartition& id) {
+    if (replicas_.assigned(id) && table().state(id) != LogState::kOffline) ids.push_back(id);
+  };
+  const auto add_topic = [&](const Uuid& topic_id, const TopicImage& topic) {
+    topic.partitions.for_each([&](PartitionId index, const PartitionRegistration&) {
+      add({topic_id, index});
+    });
+  };
+  if (opener_.is_starting() || changes_a_release(delta, replicas_.image())) {
+    replicas_.image().topics().for_each(add_topic);
+  } else {
+    delta.each_topic(TopicChange::Kind::kCreated, [&](const Uuid& id, const TopicChange&) {
+      add_topic(id, *replicas_.image().topic(id));
+    });
+    std::ranges::for_each(changed_partitions(), add);
+  }
+  opener_.place(step, ids);
 }
 
-// A step for one update on `lane`, which `step` waits for unless that lane stalls. Then `step` goes on, so that the other lanes
-// get this image and later ones. The stalled lane applies its updates in order when it resumes.
-std::shared_ptr<Assignment::Step> Assignment::unless_stalled(const std::shared_ptr<Step>& step, size_t lane) {
-  ++step->pending;
-  if (!p_.stalls) return step;
-  auto update = std::make_shared<Step>();
-  auto waiting = std::make_shared<std::shared_ptr<Step>>(step);  // null once it has gone on
-  io::Task go_on =
-      p_.stalls->or_when_stalled(lane, [waiting] { std::exchange(*waiting, nullptr)->finish_one(); });
-  update->begin([this, &own = *update, waiting, go_on = std::move(go_on)]() mutable {
-    if (*waiting && (*waiting)->next)
-      std::ranges::move(own.orders, std::back_inserter((*waiting)->orders));
-    else
-      start_following(own);
-    go_on();
-  });
-  return update;
+void Assignment::checkpoint_if_due(Step& step) {
+  bool due = false;
+  if (opener_.is_starting()) {
+    due = opener_.end_start();
+    writer_.start();
+    for (const auto& [id, future] : opener_.take_interrupted_moves()) moves_.restart(id, future);
+  }
+  const BrokerRegistration* own = replicas_.image().broker(p_.self);
+  if (own && !own->fenced && verdicts_.losses().on_reported()) due = true;  // A6
+  if (due) checkpoint([hold = step.hold()]() mutable { hold.release(); });
 }
 
-void Assignment::update_one(const std::shared_ptr<Step>& step, const TopicPartition& id,
-                            bool options_changed) {
-  const Hosted& hosted = hosted_.at(id);
-  const PartitionRegistration* registration = step->image->partition(id);
-  ASSERT(registration, "partitions of deleted topics are gone by now");
-  std::optional<TopicOptions> options;
-  if (options_changed) options = options_of(step->image, hosted.topic);
-  PartitionLane& lane = p_.partitions.lane(hosted.lane);
-  lane.lane().run([this, step = unless_stalled(step, hosted.lane), id, &lane,
-                   part = part_of(*step->image, id, *registration), options = std::move(options)]() mutable {
-    const auto partition = lane.find(id);
-    if (!partition) return p_.lane.run([step] { step->finish_one(); });
-    partition->when_back(
-        [this, step, &lane, partition, part = std::move(part), options = std::move(options)]() mutable {
-          if (options) partition->set_options(*options);
-          take_part(step, lane, partition, std::move(part), partition->high_watermark());
-        });
-  });
+// ---- moves between log directories
+
+void Assignment::move_replica(const std::string& topic, PartitionId partition, size_t root,
+                              ReplicaMoves::Done done) {
+  if (p_.directories.failed(root)) return done(ErrorCode::kKafkaStorageError);
+  const TopicImage* known = replicas_.has_image() ? replicas_.image().topic(topic) : nullptr;
+  const bool exists = known && known->partition(partition);
+  if (exists) {
+    const TopicPartition id{known->id, partition};
+    if (is_lost(id)) return done(ErrorCode::kKafkaStorageError);
+    if (table().hosted(id)) return moves_.move(id, root, std::move(done));
+  }
+  opener_.prefer({topic, partition}, root);
+  done(exists ? ErrorCode::kReplicaNotAvailable : ErrorCode::kUnknownTopicOrPartition);
+}
+
+std::optional<DataDirectories::Place> Assignment::place_of(const TopicPartition& id) const {
+  const HostedLog* hosted = table().hosted(id);
+  return hosted ? std::optional(hosted->place) : std::nullopt;
+}
+
+void Assignment::checkpoint_root(size_t root, std::move_only_function<void(bool)> done) {
+  checkpoint([this, root, done = std::move(done)]() mutable { done(writer_.has_written(root)); });
+}
+
+void Assignment::on_directory_changed(const TopicPartition& id) {
+  if (p_.on_directory_changed) p_.on_directory_changed(replicas_.image(), id);
+  checkpoint([] {});
+}
+
+bool Assignment::is_assigned(const TopicPartition& id, size_t root) const {
+  if (!replicas_.image().metadata_version().directory_assignment) return true;
+  const PartitionRegistration* partition = replicas_.image().partition(id);
+  return partition && p_.directories.root_of(partition->directory_of(p_.self)) == root;
+}
+
+void Assignment::on_moved(const TopicPartition& id, const DataDirectories::Place& to,
+                          const DataDirectories::Place& deleted) {
+  int64_t delay_ms = 0;
+  if (const HostedLog* hosted = table().hosted(id)) {
+    if (replicas_.image().topic(id.topic_id))
+      delay_ms = replicas_.options_of(hosted->topic).log.file_delete_delay_ms;
+    replicas_.set(id, LogState::kHosted, HostedLog{to, hosted->topic, hosted->lane});
+    if (p_.directories.failed(to.root)) lose(id);
+  }
+  if (!replicas_.is_closing()) remover_.remove(deleted, delay_ms);
+}
+
+void Assignment::discard(const DataDirectories::Place& place, io::Task renamed) {
+  remover_.rename_and_remove(place, 0, nullptr, std::move(renamed));
 }
 
 // ---- a directory that fails
 
 void Assignment::on_broken(const TopicPartition& id, const Error& error) {
-  if (const auto hosted = hosted_.find(id); hosted != hosted_.end())
-    fail_root(hosted->second.place.root, error);
+  if (const HostedLog* hosted = table().hosted(id)) fail_root(hosted->place.root, error);
 }
 
 void Assignment::on_no_room(const TopicPartition& id, const Error&) {
-  if (const auto hosted = hosted_.find(id); hosted != hosted_.end()) on_root_full(hosted->second.place.root);
+  if (const HostedLog* hosted = table().hosted(id)) on_root_full(hosted->place.root);
 }
 
 void Assignment::on_room(const TopicPartition& id) {
-  if (const auto hosted = hosted_.find(id); hosted != hosted_.end())
-    remover_.on_space(hosted->second.place.root);
+  if (const HostedLog* hosted = table().hosted(id)) remover_.on_space(hosted->place.root);
 }
 
 void Assignment::fail_root(size_t root, const Error& error) {
-  if (closing_ || !p_.directories.fail_root(root)) return;
-  std::vector<TopicPartition> gone;
-  for (const auto& [id, hosted] : hosted_)
-    if (hosted.place.root == root) gone.push_back(id);
-  const auto not_created = background_.cancel_queued(root);
+  if (replicas_.is_closing() || !p_.directories.fail_root(root)) return;
+  std::vector<TopicPartition> gone = table().in_state(LogState::kHosted);
+  std::erase_if(gone, [&](const TopicPartition& id) { return table().log(id).place.root != root; });
   p_.logger.error("log", fmt::format("log directory {} is offline, with {} partitions: {}",
                                      p_.directories.root(root).root(), gone.size(), error.message));
   for (const TopicPartition& id : gone) lose(id);
   moves_.on_root_failed(root);
   p_.on_root_failed(root, error);
-  for (const auto& [id, creation] : not_created) create_elsewhere(id);
+  opener_.on_root_failed(root);
 }
 
 // Requests are told KAFKA_STORAGE_ERROR; the log is closed once nothing works on it.
 void Assignment::lose(const TopicPartition& id) {
-  lost_.insert(id);
-  hosted_.erase(id);
-  log_ends_.forget(id);
-  unfollow(id);
+  replicas_.set(id, LogState::kLost);
+  roles_.forget(id);
   moves_.on_offline(id);
-  PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(id));
+  PartitionLane& lane = replicas_.lane_of(id);
   lane.lane().post([&lane, id] {
-    lane.set_offline(id, true);
     const auto partition = lane.find(id);
     if (!partition) return;
     lane.remove(id);

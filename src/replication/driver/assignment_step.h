@@ -1,68 +1,84 @@
-// One step of an Assignment on its way through its phases. Owner: the control lane.
+// Step: a group of tasks of an Assignment, and what follows when all have ended. Each task has a StepHold. Owner: the control lane.
 #pragma once
+#include <memory>
 #include <utility>
+#include <vector>
 
-#include "replication/driver/assignment.h"
+#include "io/lane.h"
+#include "io/lifetime.h"
+#include "replication/driver/replica_fetcher.h"
 
 namespace moldau {
 
-struct Assignment::Part {
-  Leader::Term term;
-  BrokerId leader = kNoBroker;
-  std::string topic;
-  std::optional<io::Endpoint> at;  // of a leader that is to be fetched from
-  bool fetches = true;             // false: what is fetched now comes to an end
-  bool reports_log_end = false;    // an election waits for it
-  bool member = false;             // of the ISR, the ELR or the last known ELR
-};
+class StepHold;
 
-// Counts what a phase waits for; the phase begins with a token of its own, so that it can't end while it is
-// being filled.
-struct Assignment::Step {
-  std::shared_ptr<const ClusterImage> image;
-  std::shared_ptr<const ClusterDelta> delta;
-  io::Task done;
-  int pending = 0;
-  io::Task next;            // empty: the phase is over, perhaps without what is pending (A7)
-  bool progressed = false;  // since the last look
-  std::vector<std::vector<Creation>> creations;  // by root
-  // Fetching begins once the step is over: what is fetched may need a checkpoint, which the first step holds up.
+class Step : public std::enable_shared_from_this<Step> {
+ public:
+  using Then = std::move_only_function<void(
+      std::reference_wrapper<Step>)>;  // GCC 12 rejects Step&, as it is incomplete
   struct Order {
-    TopicPartition id;
-    Part part;
-    LogPosition from;
+    BrokerId leader;
+    io::Endpoint at;
+    FollowOrder follow;
   };
-  std::vector<Order> orders;
-  void begin(io::Task then) {
-    pending = 1;
-    next = std::move(then);
+
+  Step(io::Lane& lane, io::Lifetime::Watch owner, Then then)
+      : lane_(lane), owner_(std::move(owner)), then_(std::move(then)) {}
+
+  StepHold hold();
+  int holds() const { return holds_; }
+  bool is_over() const { return !then_; }
+  // Goes on without the tasks that still hold it.
+  void end() {
+    if (then_) std::exchange(then_, nullptr)(*this);
   }
-  void finish_one() {
-    progressed = true;
-    if (--pending == 0 && next) std::exchange(next, {})();
+  // Whether a task has ended since the last call.
+  bool take_progress() { return std::exchange(progressed_, false); }
+  // Fetching begins once the step is over: what is fetched may need a checkpoint, which the first step holds up.
+  std::vector<Order>& orders() { return orders_; }
+
+  // ---- for StepHold
+  void begin_task() { ++holds_; }
+  void end_task() {
+    if (!owner_.alive() || !lane_.inside()) return;
+    progressed_ = true;
+    if (--holds_ == 0) end();
   }
+
+ private:
+  io::Lane& lane_;
+  io::Lifetime::Watch owner_;
+  Then then_;
+  int holds_ = 0;
+  bool progressed_ = false;
+  std::vector<Order> orders_;
 };
 
-inline std::vector<BrokerId> broker_ids(const ReplicaList& list) {
-  std::vector<BrokerId> out;
-  for (int32_t id : list.raw()) out.emplace_back(id);
-  return out;
-}
+// It may travel through other lanes, but ends its task only on the step's. Elsewhere it is dropped only when the node is torn down.
+class StepHold {
+ public:
+  explicit StepHold(std::shared_ptr<Step> step) : step_(std::move(step)) { step_->begin_task(); }
+  StepHold(StepHold&&) noexcept = default;
+  StepHold& operator=(StepHold&&) = delete;
+  StepHold(const StepHold&) = delete;
+  StepHold& operator=(const StepHold&) = delete;
+  ~StepHold() { release(); }
 
-inline Leader::Term term_of(const PartitionRegistration& partition) {
-  Leader::Term term{.epoch = partition.leader_epoch,
-                    .partition_epoch = partition.partition_epoch,
-                    .replicas = broker_ids(partition.replicas),
-                    .isr = broker_ids(partition.isr),
-                    .slack = partition.slack,
-                    .hand_over = partition.hand_over,
-                    .reassigning = partition.is_reassigning(),
-                    .adding = broker_ids(partition.adding_replicas),
-                    .removing = broker_ids(partition.removing_replicas)};
-  if (partition.slack == 0) return term;
-  term.other_members = broker_ids(partition.elr);
-  for (const int32_t id : partition.last_known_elr.raw()) term.other_members.emplace_back(id);
-  return term;
+  explicit operator bool() const { return step_ != nullptr; }
+  Step& operator*() const { return *step_; }
+  Step* operator->() const { return step_.get(); }
+
+  // Callbacks call it, because their captures may be destroyed outside the lane's turn.
+  void release() {
+    if (const std::shared_ptr<Step> step = std::move(step_)) step->end_task();
+  }
+
+ private:
+  std::shared_ptr<Step> step_;
+};
+
+inline StepHold Step::hold() {
+  return StepHold(shared_from_this());
 }
 
 }  // namespace moldau

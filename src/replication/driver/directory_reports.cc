@@ -20,6 +20,7 @@ DirectoryReports::DirectoryReports(io::Runtime& runtime, ports::ControllerPort& 
       epoch_(std::move(epoch)) {}
 
 void DirectoryReports::report(const TopicPartition& id, const Uuid& directory) {
+  if (const auto lost = lost_.find(id); lost != lost_.end()) lost->second = directory;
   waiting_[id] = lost_.contains(id) ? kLostDirectory : directory;
   due_.insert(id);
   send_soon();
@@ -93,10 +94,11 @@ bool DirectoryReports::on_result(const TopicPartition& id, const Uuid& directory
   const bool gone = error == ErrorCode::kUnknownTopicId || error == ErrorCode::kUnknownTopicOrPartition ||
                     error == ErrorCode::kNotLeaderOrFollower;
   if (error != ErrorCode::kNone && !gone) return false;
-  if (const auto lost = lost_.extract(id)) {
+  const auto lost = lost_.extract(id);
+  if (lost && lost.mapped() != kLostDirectory) {
     report->second = lost.mapped();
     due_.insert(id);
-  } else if (is_planted(PlantedBug::kDropsDirectoryReport) || (gone && !due_.contains(id))) {
+  } else if (lost || is_planted(PlantedBug::kDropsDirectoryReport) || (gone && !due_.contains(id))) {
     forget(id);
   }
   return true;

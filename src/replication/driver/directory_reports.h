@@ -35,7 +35,7 @@ class DirectoryReports {
   // It is gone, or lies where the metadata log says.
   void forget(const TopicPartition& id);
   // These replicas lack records that they had: each is told as lying in the LOST directory, so that nobody elects it, and then as
-  // lying in its own. `known` runs once the controller has the first of the two. Once.
+  // lying in its own, unless that is LOST too. `known` runs once the controller has the first of the two. Once.
   void report_lost(std::map<TopicPartition, Uuid> replicas, io::Task known);
   size_t waiting() const { return waiting_.size(); }
 

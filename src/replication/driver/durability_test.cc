@@ -77,11 +77,12 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
       fill_and_checkpoint(b);
       ASSERT_TRUE(b.disk().open("/data/t-0/00000000000000000000.log", io::OpenMode::kTruncate));
     }
+    b.add_replica("t", BrokerId(2));
     b.add_broker(test::kSelf, true);
     for (int start = 0; start < 4; ++start) {
       b.restart(Crash::kProcessKill);
       b.apply();
-      EXPECT_EQ(b.process().assignment().incomplete().size(), 1u) << gone << ", start " << start;
+      EXPECT_EQ(b.process().assignment().verdicts().incomplete().size(), 1u) << gone << ", start " << start;
       EXPECT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
       if (start == 1) b.checkpoint();
       if (start == 2) b.close();
@@ -91,7 +92,7 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
     EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
     b.restart(Crash::kProcessKill);
     b.apply();
-    EXPECT_TRUE(b.process().assignment().incomplete().empty());
+    EXPECT_TRUE(b.process().assignment().verdicts().incomplete().empty());
   }
 }
 
@@ -99,12 +100,13 @@ TEST(Durability, a_stop_before_the_first_image_keeps_the_evidence_of_a_lost_log)
   BrokerBench b(3);
   fill_and_checkpoint(b);
   ASSERT_TRUE(b.disk().remove_all("/data/t-0"));
+  b.add_replica("t", BrokerId(2));
   b.add_broker(test::kSelf, true);
   b.restart(Crash::kProcessKill);
   b.close();
   b.restart(Crash::kProcessKill);
   b.apply();
-  EXPECT_EQ(b.process().assignment().incomplete().size(), 1u);
+  EXPECT_EQ(b.process().assignment().verdicts().incomplete().size(), 1u);
 }
 
 TEST(Durability, a_synced_replica_reports_only_a_log_end_that_survives_a_power_loss) {
@@ -120,7 +122,7 @@ TEST(Durability, a_synced_replica_reports_only_a_log_end_that_survives_a_power_l
                      .times = sim::kSticky,
                      .error = io::IoError::Kind::kNoSpace});
     b.begin_apply();
-    LogEndReporter& reports = b.process().assignment().log_ends();
+    LogEndReporter& reports = b.process().assignment().roles().log_ends();
     b.wait([&] { return reports.has_unsent(); });
     EXPECT_EQ(reports.take().at(0).log_end, 10);
     const std::string segment = "/data/t-0/00000000000000000000.log";

@@ -146,7 +146,8 @@ void ReplicaFetcher::refresh(const TopicPartition& id, Followed& followed, Insta
   const bool held_back = ready && is_held_back(id, followed, now);
   if (ready && !held_back) {
     const LogPosition& at = follower.position();
-    session_.want(id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch(), at.cleaned});
+    session_.want(
+        id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch(), at.cleaned, at.defended});
     if (asking_ && !session_.asked(id)) wait_no_longer();
     return;
   }
@@ -247,6 +248,7 @@ ports::Kept<FetchRequest> ReplicaFetcher::request(const ReplicaFetchSession::Req
     partition.last_fetched_epoch = point.last_fetched_epoch.value;
     partition.log_start_offset = point.log_start.value;
     partition.cleaned_offset = point.cleaned.value;
+    partition.defended_offset = point.defended.value;
     partition.partition_max_bytes = options_.partition_bytes;
   }
   for (const TopicPartition& id : wanted.forget) {

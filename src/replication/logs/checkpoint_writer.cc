@@ -82,7 +82,7 @@ std::vector<std::vector<CheckpointWriter::Watermark>> CheckpointWriter::baseline
     if (!lane) return {};
     out.emplace_back().reserve(lane->size());
     for (const Offsets& offsets : *lane) {
-      if (!p_.hosted.contains(offsets.id) || p_.moves.checkpointed_root(offsets.id)) return {};
+      if (!p_.replicas.hosted(offsets.id) || p_.moves.checkpointed_root(offsets.id)) return {};
       out.back().push_back({offsets.id, offsets.now.high_watermark});
     }
   }
@@ -103,10 +103,10 @@ std::optional<std::vector<OffsetCheckpoint>> CheckpointWriter::changes_since_bas
       const Watermark& now = lanes[lane]->all[i];
       if (now.id != before[i].id) return std::nullopt;
       if (now.offset == before[i].offset) continue;
-      const auto hosted = p_.hosted.find(now.id);
-      if (hosted == p_.hosted.end()) return std::nullopt;
-      const LogName name(hosted->second.topic, now.id.partition);
-      for (const size_t root : roots_of(now.id, hosted->second)) {
+      const HostedLog* hosted = p_.replicas.hosted(now.id);
+      if (!hosted) return std::nullopt;
+      const LogName name(hosted->topic, now.id.partition);
+      for (const size_t root : roots_of(now.id, *hosted)) {
         if (!p_.files.find(root, CheckpointKind::kHighWatermark, name)) return std::nullopt;
         changes[root][name] = now.offset;
       }
@@ -115,7 +115,7 @@ std::optional<std::vector<OffsetCheckpoint>> CheckpointWriter::changes_since_bas
   // Checkpoints::forget() removes the entry of a log that is created again.
   for (size_t root = 0; root < roots_.size(); ++root)
     entries += p_.files.of(root, CheckpointKind::kHighWatermark).size();
-  if (entries != partitions || p_.hosted.size() != partitions) return std::nullopt;
+  if (entries != partitions || p_.replicas.count(LogState::kHosted) != partitions) return std::nullopt;
   return changes;
 }
 
@@ -168,17 +168,18 @@ std::vector<Checkpoints::Content> CheckpointWriter::contents(Round& round, LaneO
     for (const auto& [name, offset] : p_.unchecked_high_watermarks(root))
       put(root, CheckpointKind::kHighWatermark, name, offset);
   }
-  for (const auto& [id, log] : p_.hosted) {
-    if (lanes[log.lane]) continue;
+  for (const auto& [id, replica] : p_.replicas.all()) {
+    const HostedLog& log = replica.log;
+    if (replica.state != LogState::kHosted || lanes[log.lane]) continue;
     const LogName name(log.topic, id.partition);
     for (const size_t root : roots_of(id, log))
       for (const CheckpointKind kind : round.kinds) put(root, kind, name, p_.files.find(root, kind, name));
   }
   for (Offsets& offsets : all) {
-    const auto hosted = p_.hosted.find(offsets.id);
-    if (hosted == p_.hosted.end()) continue;
-    const LogName name(hosted->second.topic, offsets.id.partition);
-    offsets.roots = roots_of(offsets.id, hosted->second);
+    const HostedLog* hosted = p_.replicas.hosted(offsets.id);
+    if (!hosted) continue;
+    const LogName name(hosted->topic, offsets.id.partition);
+    offsets.roots = roots_of(offsets.id, *hosted);
     for (const size_t root : offsets.roots) {
       put(root, CheckpointKind::kRecoveryPoint, name, offsets.now.recovery_point);
       put(root, CheckpointKind::kHighWatermark, name, offsets.now.high_watermark);

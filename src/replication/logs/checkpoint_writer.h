@@ -14,6 +14,8 @@
 #include <set>
 #include <vector>
 
+#include "replication/logs/checkpoints.h"
+#include "replication/logs/hosted_logs.h"
 #include "replication/logs/lost_records.h"
 #include "replication/logs/replica_moves.h"
 
@@ -26,7 +28,7 @@ class CheckpointWriter {
     DataDirectories& directories;
     Partitions& partitions;
     Checkpoints& files;
-    const HostedLogs& hosted;
+    const ReplicaTable& replicas;
     const LostRecords& losses;
     const ReplicaMoves& moves;
     // High watermarks of a directory that must stay although their logs are not open.

@@ -34,6 +34,16 @@ io::IoResult<int64_t> written_segment_bytes(io::FileSystem& files, const std::st
   return bytes;
 }
 
+std::string difference_from(const LogExtent& had, const Log& log) {
+  if (log.log_end() < had.end || log.size() < had.bytes)
+    return fmt::format("{} had {} bytes up to offset {}, and now has {} up to offset {}", log.directory(),
+                       had.bytes, had.end.value, log.size(), log.log_end().value);
+  const auto epoch = log.leader_epochs().epoch_for_offset(had.end - 1);
+  if (epoch && had.last_epoch != kNoLeaderEpoch && *epoch != had.last_epoch)
+    return fmt::format("{} has another record at offset {}", log.directory(), had.end.value - 1);
+  return {};
+}
+
 }  // namespace
 
 CrashWitness::CrashWitness(const Directories& directories, io::Logger& logger) : logger_(&logger) {
@@ -51,7 +61,7 @@ CrashWitness::CrashWitness(const Directories& directories, io::Logger& logger) :
     if (std::ranges::any_of(directories, [](const auto& each) { return !each->found().empty(); }))
       logger.info("log", "the last stop counts as unclean: " + claim.error().message);
   }
-  expected_.clear();
+  if (!follows_process_crash_) expected_.clear();
   take_over();  // now, because the kernel reports a write-back error only once
 }
 
@@ -92,7 +102,7 @@ io::IoStatus CrashWitness::read_claim(const Directories& directories) {
     const TopicPartition id{slot.topic_id(), slot.partition()};
     const LogExtent extent = slot.extent();
     if (extent.end == Offset(0)) continue;
-    expected_[id] = extent;
+    expected_[id] = {extent, slot.high_watermark()};
     const auto path = paths.find(id);
     if (path == paths.end()) {
       loss = fmt::format("partition {} of the topic with id {} is missing", id.partition.value,
@@ -109,18 +119,15 @@ io::IoStatus CrashWitness::read_claim(const Directories& directories) {
   return {};
 }
 
-void CrashWitness::check_loaded(const TopicPartition& id, const Log& log) {
+std::string CrashWitness::testify(const TopicPartition& id, const Log* log, ReplicaEvidence& evidence) {
   const auto entry = expected_.extract(id);
-  if (!entry) return;
-  const LogExtent& had = entry.mapped();
-  const auto epoch = log.leader_epochs().epoch_for_offset(had.end - 1);
-  if (log.log_end() < had.end || log.size() < had.bytes)
-    doubt_ = fmt::format("{} had {} bytes up to offset {}, and now has {} up to offset {}", log.directory(),
-                         had.bytes, had.end.value, log.size(), log.log_end().value);
-  else if (epoch && had.last_epoch != kNoLeaderEpoch && *epoch != had.last_epoch)
-    doubt_ = fmt::format("{} has another record at offset {}", log.directory(), had.end.value - 1);
-  else if (!log.damage().ranges().empty())
-    doubt_ = log.directory() + " is damaged";
+  if (!entry) return {};
+  const auto& [had, high_watermark] = entry.mapped();
+  evidence.witnessed_end = had.end;
+  evidence.witnessed_high_watermark = high_watermark;
+  std::string difference = log ? difference_from(had, *log) : "";
+  evidence.differs_from_witness = !difference.empty();
+  return difference;
 }
 
 WitnessSlot CrashWitness::slot_for(const std::string& name, const TopicPartition& id) {

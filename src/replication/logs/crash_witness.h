@@ -1,7 +1,7 @@
 // CrashWitness: proves that a broker whose process crashed has lost no record, so that it registers as after a clean shutdown
 // (KIP-966). It keeps the broker epoch and each log's extent in io::KeptMemory. See docs/internals/process-crashes.md.
 //
-//   open: compare the files' sizes → register with claimed_epoch() → check_loaded() for each log → arm() once unfenced
+//   open: compare the files' sizes → register with claimed_epoch() → testify() for each replica → arm() once unfenced
 //
 // Invariants
 //   armed means complete  the memory has a broker epoch only while every log of the broker has a slot
@@ -16,6 +16,7 @@
 #include "io/kept_memory.h"
 #include "log/log_directory.h"
 #include "metadata/cluster_image.h"
+#include "replication/start/verdict.h"
 
 namespace moldau {
 
@@ -34,10 +35,10 @@ class CrashWitness {
   BrokerEpoch claimed_epoch() const { return claimed_; }
   // The page cache has survived the last process, so only the last write to each log can be torn.
   bool follows_process_crash() const { return follows_process_crash_; }
-  // Damage in this log raises a doubt, even if the memory is lost.
-  void expect_undamaged(const TopicPartition& id) { expected_.try_emplace(id); }
-  void check_loaded(const TopicPartition& id, const Log& log);
-  // Why the claim has turned out to be wrong; empty if it has not.
+  // Adds what the last process has noted about the replica; once for each. `log` is null if there is none. Returns how the log
+  // differs from the notes; empty if it does not.
+  std::string testify(const TopicPartition& id, const Log* log, ReplicaEvidence& evidence);
+  // Why no claim of this process can hold; empty if one can.
   const std::string& doubt() const { return doubt_; }
 
   // For the log in the directory `name`, before it is opened. The first call erases what the last process has noted.
@@ -63,7 +64,7 @@ class CrashWitness {
   std::shared_ptr<io::KeptMemory> memory_;  // null: the next crash counts as unclean
   BrokerEpoch claimed_{-1};
   bool follows_process_crash_ = false;
-  std::map<TopicPartition, LogExtent> expected_;
+  std::map<TopicPartition, std::pair<LogExtent, Offset>> expected_;  // with the high watermark
   std::string doubt_;
   bool taken_over_ = false;
   std::map<std::string, size_t> slots_;

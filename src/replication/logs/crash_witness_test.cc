@@ -40,12 +40,14 @@ class CrashWitnessTest : public ::testing::Test {
     log_ = (root.found().empty() ? root.create("t", id_.partition, id_.topic_id, how)
                                  : root.load(root.found().front(), how))
                .value();
-    witness_.check_loaded(id_, *log_);
+    evidence_ = {
+        .claim = StopClaim::kCrash, .log_end = log_->log_end(), .damaged = !log_->damage().ranges().empty()};
+    witness_.testify(id_, log_.get(), evidence_);
     log_->attach(cache_);
-    return witness_.doubt().empty();
+    return !judge_replica(evidence_).refutes_claim;
   }
   void run(int64_t epoch) {
-    EXPECT_TRUE(load()) << witness_.doubt();
+    EXPECT_TRUE(load());
     witness_.set_fingerprint(CrashWitness::fingerprint(disk_, {"/data"}));
     witness_.arm(BrokerEpoch(epoch));
   }
@@ -73,6 +75,7 @@ class CrashWitnessTest : public ::testing::Test {
   FileCache cache_{16};
   CrashWitness::Directories directories_;
   CrashWitness witness_;
+  ReplicaEvidence evidence_;
   std::unique_ptr<Log> log_;
 };
 
@@ -88,6 +91,19 @@ TEST_F(CrashWitnessTest, TruncationAndATornLastWriteAreNoLoss) {
   overwrite(active(), disk_.read_whole(active()).value() + "torn");
   EXPECT_EQ(restart(), 7);
   EXPECT_TRUE(load());
+}
+
+TEST_F(CrashWitnessTest, HighWatermarkSurvivesACrashButNoTruncation) {
+  log_->on_high_watermark(Offset(15));
+  restart();
+  run(8);
+  EXPECT_EQ(evidence_.witnessed_high_watermark, Offset(15));
+  log_->on_high_watermark(Offset(15));
+  truncate(9);
+  append(10, 1);
+  restart();
+  run(9);
+  EXPECT_EQ(evidence_.witnessed_high_watermark, Offset(9));
 }
 
 TEST_F(CrashWitnessTest, DeletedLogsAreNoLoss) {

@@ -139,9 +139,8 @@ void DataDirectories::load(size_t root, const FoundLog& which, LogOpen how, LogD
            else
              outcome->log = directory.load(which, std::move(how));
          },
-         [this, root, id, outcome, done = std::move(done)]() mutable {
+         [this, root, outcome, done = std::move(done)]() mutable {
            roots_[root].shortage = outcome->shortage;
-           if (outcome->log) witness_.check_loaded(id, **outcome->log);
            done(std::move(outcome->log));
          }});
 }

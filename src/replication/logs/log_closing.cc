@@ -26,14 +26,16 @@ void LogClosing::keep_losses(const LostRecords& losses) {
     roots_[loss.root].lost[{loss.topic, id.partition}] = loss.committed;
 }
 
-void LogClosing::start(const HostedLogs& hosted, const std::map<TopicPartition, size_t>& targets) {
+void LogClosing::start(const ReplicaTable& replicas, const std::map<TopicPartition, size_t>& targets) {
+  const std::vector<TopicPartition> hosted = replicas.in_state(LogState::kHosted);
   if (!hosted.empty()) p_.logger.info("log", fmt::format("flushing and closing {} logs", hosted.size()));
   lines_.expect(static_cast<int64_t>(hosted.size()));
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionLane& lane = p_.partitions.lane(i);
     lane.lane().run([&lane] { lane.stop_upkeep(); });
   }
-  for (const auto& [id, log] : hosted) {
+  for (const TopicPartition& id : hosted) {
+    const HostedLog& log = replicas.log(id);
     std::vector<size_t> roots{log.place.root};
     if (const auto target = targets.find(id); target != targets.end()) roots.push_back(target->second);
     for (const size_t root : roots) ++roots_[root].awaited;
@@ -41,10 +43,11 @@ void LogClosing::start(const HostedLogs& hosted, const std::map<TopicPartition, 
     lane.lane().run([this, &lane, which = id, name = LogName(log.topic, id.partition), roots] {
       const auto partition = lane.find(which);
       const Offset high_watermark = partition->high_watermark();
+      const bool outdated = partition->role().may_be_outdated();
       lane.remove(which);
-      partition->retire([this, name, roots, partition, high_watermark] {
-        p_.lane.run([this, name, roots, high_watermark, taken = partition->take_log()]() mutable {
-          add(name, high_watermark, std::move(taken));
+      partition->retire([this, name, roots, partition, high_watermark, outdated] {
+        p_.lane.run([this, name, roots, high_watermark, outdated, taken = partition->take_log()]() mutable {
+          add(name, high_watermark, outdated, std::move(taken));
           for (const size_t root : roots) on_retired(root);
         });
       });
@@ -53,9 +56,11 @@ void LogClosing::start(const HostedLogs& hosted, const std::map<TopicPartition, 
   for (size_t root = 0, count = roots_.size(); root < count; ++root) on_retired(root);
 }
 
-void LogClosing::add(const LogName& name, Offset high_watermark, std::unique_ptr<Log> log) {
+void LogClosing::add(const LogName& name, Offset high_watermark, bool outdated, std::unique_ptr<Log> log) {
   DataDirectories::Closing& closing = roots_[p_.directories.place_of(*log).root].closing;
-  closing.recovery_points[name] = log->log_end();  // closing makes all of it durable
+  // Closing makes all of it durable. A lower recovery point keeps the next start from judging the log complete.
+  closing.recovery_points[name] =
+      log->log_end() - int64_t{outdated && log->log_end() > log->log_start() ? 1 : 0};
   closing.high_watermarks[name] = high_watermark;
   if (log->log_start() > Offset(0) || log->options().tiered) closing.log_starts[name] = log->log_start();
   if (log->cleaned_to()) closing.cleaned[name] = *log->cleaned_to();

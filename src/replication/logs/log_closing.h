@@ -27,7 +27,7 @@ class LogClosing {
   void keep_high_watermarks(size_t root, OffsetCheckpoint offsets) { roots_[root].kept = std::move(offsets); }
   void keep_losses(const LostRecords& losses);
   // `targets`: of moves. A log that is being swapped may end in either directory.
-  void start(const HostedLogs& hosted, const std::map<TopicPartition, size_t>& targets);
+  void start(const ReplicaTable& replicas, const std::map<TopicPartition, size_t>& targets);
 
  private:
   struct Root {
@@ -35,7 +35,7 @@ class LogClosing {
     OffsetCheckpoint kept, lost;
     size_t awaited = 1;  // logs that may still come, and one for start()
   };
-  void add(const LogName& name, Offset high_watermark, std::unique_ptr<Log> log);
+  void add(const LogName& name, Offset high_watermark, bool outdated, std::unique_ptr<Log> log);
   void on_retired(size_t root);
 
   Parts p_;

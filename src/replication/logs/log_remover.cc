@@ -89,39 +89,45 @@ void LogRemover::remove(const Place& deleted, int64_t delay_ms) {
   });
 }
 
-// One attempt only: by a later one, a new log may have taken the name.
-void LogRemover::dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why) {
-  const auto& was_removed = p_.unassigned.was_removed;
-  if (!log.topic_id || !was_removed || !was_removed(image, {*log.topic_id, log.parsed.partition}))
-    return rename_to_stray({root, log.name}, why);
+bool LogRemover::was_removed(const ClusterImage& image, const FoundLog& log) const {
+  const auto& proof = p_.unassigned.was_removed;
+  return log.topic_id && proof && proof(image, {*log.topic_id, log.parsed.partition});
+}
+
+void LogRemover::dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why,
+                         Renamed done) {
+  if (!was_removed(image, log)) return rename_to_stray({root, log.name}, why, nullptr, std::move(done));
   p_.logger.info(
       "log",
       fmt::format("deleting {}: {} while this broker was down", p_.directories.root(root).path_of(log.name),
                   image.topic(*log.topic_id) ? "the replica was moved" : "its topic was deleted"));
   p_.directories.rename({root, log.name}, LogDirectoryKind::kDelete, p_.random.uuid(), nullptr,
-                        [this, root](const Result<std::string>& renamed) {
-                          if (!renamed) return not_renamed(root, renamed.error());
-                          remove({root, *renamed}, p_.unassigned.delete_delay_ms);
+                        [this, root, done = std::move(done)](const Result<std::string>& renamed) mutable {
+                          if (renamed)
+                            remove({root, *renamed}, p_.unassigned.delete_delay_ms);
+                          else
+                            not_renamed(root, renamed.error());
+                          done(renamed.has_value());
                         });
 }
 
 void LogRemover::rename_to_stray(const Place& place, std::string_view why, std::unique_ptr<Log> log,
-                                 io::Task ended) {
+                                 Renamed done) {
   p_.logger.warn("log", fmt::format("{} {}; renaming it to -stray",
                                     p_.directories.root(place.root).path_of(place.name), why));
   p_.directories.rename(place, LogDirectoryKind::kStray, p_.random.uuid(), std::move(log),
                         [this, root = place.root, why = std::string(why),
-                         ended = std::move(ended)](const Result<std::string>& renamed) mutable {
+                         done = std::move(done)](const Result<std::string>& renamed) mutable {
                           if (!renamed) not_renamed(root, renamed.error());
                           if (renamed && p_.unassigned.on_stray)
                             p_.unassigned.on_stray({root, *renamed}, why);
-                          if (ended) ended();
+                          done(renamed.has_value());
                         });
 }
 
 void LogRemover::not_renamed(size_t root, const Error& error) {
   if (!p_.directories.may_heal(root)) return p_.fail_root(root, error);
-  p_.logger.warn("log", error.message + "; the next start tries again");
+  p_.logger.warn("log", error.message + "; will try again when the name is needed, or at the next start");
 }
 
 bool LogRemover::is_full(size_t root) const {

@@ -36,10 +36,13 @@ class LogRemover {
   // Closes `log`, if there is one. `renamed` runs when the name is free, or the log directory has failed.
   void rename_and_remove(const Place& place, int64_t delay_ms, std::unique_ptr<Log> log, io::Task renamed);
   void remove(const Place& deleted, int64_t delay_ms);
-  // Removes the log if `image` proves that it was deleted or moved. Otherwise renames it to -stray.
-  void dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why);
-  void rename_to_stray(const Place& place, std::string_view why, std::unique_ptr<Log> log = nullptr,
-                       io::Task ended = {});
+  // Removes the log if `image` proves that it was deleted or moved. Otherwise renames it to -stray. One attempt only:
+  // `done` says whether the name is free.
+  using Renamed = std::move_only_function<void(bool)>;
+  void dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why,
+               Renamed done);
+  bool was_removed(const ClusterImage& image, const FoundLog& log) const;
+  void rename_to_stray(const Place& place, std::string_view why, std::unique_ptr<Log> log, Renamed done);
 
   // A write has found no space. Frees what it can.
   void on_full(size_t root);

@@ -3,10 +3,11 @@
 // The checkpoints go on saying so, and the replica takes no appends, until the controller knows. The broker asks to be unfenced
 // only after its report, so an image in which it is unfenced proves that. Owner: the control lane.
 #pragma once
-#include <set>
+#include <map>
+#include <string>
+#include <utility>
 
-#include "replication/logs/checkpoints.h"
-#include "replication/logs/hosted_logs.h"
+#include "base/ids.h"
 
 namespace moldau {
 
@@ -18,15 +19,10 @@ class LostRecords {
     Offset committed;  // the log once reached this far
   };
 
-  LostRecords(const DataDirectories& directories, const Checkpoints& checkpoints, io::Logger& logger)
-      : directories_(directories), checkpoints_(checkpoints), logger_(logger) {}
-
-  // `log_end`: nullopt if there is no log.
-  void check(const TopicPartition& id, const HostedLog& log, std::optional<Offset> log_end);
-  // The log may have had records that no checkpoint knows.
-  void suspect(const TopicPartition& id, const HostedLog& log) {
-    all_.insert(id);
-    unreported_.try_emplace(id, Loss{log.place.root, log.topic, Offset(1)});
+  void add(const TopicPartition& id, Loss loss) { unreported_[id] = std::move(loss); }
+  // Its new log will be in this directory.
+  void set_root(const TopicPartition& id, size_t root) {
+    if (const auto at = unreported_.find(id); at != unreported_.end()) at->second.root = root;
   }
   template <class Predicate>
   void forget_if(const Predicate& is_gone) {
@@ -35,14 +31,9 @@ class LostRecords {
   // True if replicas may take appends again after the next checkpoint.
   bool on_reported() { return !std::exchange(unreported_, {}).empty(); }
 
-  const std::set<TopicPartition>& all() const { return all_; }
   const std::map<TopicPartition, Loss>& unreported() const { return unreported_; }
 
  private:
-  const DataDirectories& directories_;
-  const Checkpoints& checkpoints_;
-  io::Logger& logger_;
-  std::set<TopicPartition> all_;
   std::map<TopicPartition, Loss> unreported_;
 };
 

@@ -35,6 +35,7 @@ void sample_lane(const ReplicaParts& parts, const Scrape& scrape, size_t lane,
       partitions.lane().clock().wall_ms() - parts.transaction_max_timeout_ms - kLateTransactionMarginMs;
   const auto sample = std::make_shared<LaneSample>(
       LaneSample{partitions.host()->traffic, fetched.total(), fetched.by_topic()});
+  sample->forced_truncations = partitions.host()->forced_truncations;
   sample->partitions.reserve(partitions.size());
   const auto visit = [sample, late_before](Partition& partition, io::Task next) {
     if (partition.has_log()) sample->partitions.push_back(sample_partition(partition, late_before));
@@ -53,6 +54,7 @@ void add_replica_metrics(Registry& registry, const ReplicaParts& parts) {
         [parts, &scrape, reply](std::vector<LaneSample> lanes) {
           BrokerSample sample{parts.min_insync_replicas, parts.directories ? parts.directories->offline() : 0,
                               parts.assignment ? parts.assignment->offline() : 0, std::move(lanes)};
+          if (parts.assignment) sample.replicas_in_conflict = parts.assignment->roles().defended().size();
           reply([&scrape, sample = std::move(sample)](PrometheusText& out) {
             write_topics(out, scrape, sample);
           });

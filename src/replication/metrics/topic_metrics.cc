@@ -146,7 +146,14 @@ void write_counts(PrometheusText& out, const Scrape& scrape, const BrokerSample&
   out.gauge("kafka_server_replicamanager_atminisrpartitioncount",
             "partitions led here whose ISR is at the min ISR", at_min);
   out.gauge("kafka_server_replicamanager_offlinereplicacount",
-            "replicas whose log directory failed or is full", static_cast<int64_t>(sample.offline_replicas));
+            "replicas whose log directory failed or is full, or whose log is missing",
+            static_cast<int64_t>(sample.offline_replicas));
+  out.gauge("moldau_replicas_in_conflict", "replicas that keep committed records which their leader lacks",
+            static_cast<int64_t>(sample.replicas_in_conflict));
+  uint64_t forced = 0;
+  for (const LaneSample& lane : sample.lanes) forced += lane.forced_truncations;
+  out.counter("moldau_forced_truncations_total",
+              "truncations of committed records beside Apache Kafka or an older release", forced);
   out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "log directories that failed",
             static_cast<int64_t>(sample.offline_directories));
   out.gauge("kafka_controller_kafkacontroller_offlinepartitionscount",

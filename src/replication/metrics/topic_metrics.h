@@ -24,6 +24,7 @@ struct LaneSample {
   FetchTraffic fetched;
   absl::flat_hash_map<Uuid, FetchTraffic> fetched_by_topic;
   std::vector<PartitionSample> partitions;
+  uint64_t forced_truncations = 0;
 };
 
 struct BrokerSample {
@@ -31,6 +32,7 @@ struct BrokerSample {
   size_t offline_directories = 0;   // of log.dirs
   size_t offline_replicas = 0;      // of this node, which it can't serve
   std::vector<LaneSample> lanes;
+  size_t replicas_in_conflict = 0;
 };
 
 void write_topics(PrometheusText& out, const Scrape& scrape, const BrokerSample& sample);  // needs an image

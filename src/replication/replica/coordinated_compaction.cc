@@ -58,9 +58,10 @@ Offset CoordinatedCompaction::report(const Log& log) const {
   return leader && leader->has_safety_version ? cleaned_offset_of(log) : Offset(-1);
 }
 
-bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches) {
+bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, bool may_be_outdated) {
   if (log.log_end() == log.log_start()) continuity_.on_empty_log();
-  return continuity_.in_doubt() && skips_offsets(batches, log.log_end());
+  return (continuity_.in_doubt() || (may_be_outdated && continuity_.may_be_outdated())) &&
+         skips_offsets(batches, log.log_end());
 }
 
 RemovalLimit CoordinatedCompaction::begin_round(const Log& log) {

@@ -19,6 +19,7 @@ class CoordinatedCompaction {
   void begin_epoch(BrokerId leader);
 
   AssignmentContinuity& continuity() { return continuity_; }
+  const AssignmentContinuity& continuity() const { return continuity_; }
 
   // ---- on the leader
   void set_replicas(std::span<const BrokerId> replicas) { bound_.lead(host_.self, replicas); }
@@ -30,7 +31,7 @@ class CoordinatedCompaction {
   Offset report(const Log& log) const;  // -1: none is sent
   void on_leader_bound(Offset bound) { bound_.on_leader_bound(bound); }
   // True if the log must be copied again instead of continuing with these whole batches (NoGapAfterAbsence).
-  bool must_start_over(const Log& log, Bytes batches);
+  bool must_start_over(const Log& log, Bytes batches, bool may_be_outdated);
 
   RemovalLimit begin_round(const Log& log);
   // `held`: expired tombstones and markers that the round had to keep.

@@ -324,7 +324,7 @@ void PartitionAppender::expire_producers() {
 Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGuard guard,
                                              int16_t transaction_version) {
   ASSERT(host_.lane.inside());
-  if (!role_.leader() || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
+  if (!role_.accepts_records() || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
   if (!role_.leader()->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
   if (checkpoint_.holds_appends()) return std::unexpected(checkpoint_.appends_held());
   // Retention, or a fetch from before this broker became the leader, has started it.

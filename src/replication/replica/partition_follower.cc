@@ -19,20 +19,25 @@ bool cuts_remote_part(const Log& log, Offset to) {
   return log.is_remote(to) && to > log.log_start();
 }
 
-LogOwner::Operation truncation_to(Offset to) {
-  return [to](Log& log, WallMs now) -> Status {
+LogOwner::Operation truncation_to(Offset to, TruncatedBatches batches = TruncatedBatches::kDelete) {
+  return [to, batches](Log& log, WallMs now) -> Status {
     if (!log.truncation_unfinished() && cuts_remote_part(log, to))
       return fail(ErrorCode::kReplicaNotAvailable, "local retention has just passed the offset");
-    return log.truncate_to(to, now);
+    return log.truncate_to(to, now, batches);
   };
 }
 
-LogOwner::Operation restart_with(LogRestart::State state) {
-  return [state = std::move(state)](Log& log, WallMs now) { return LogRestart::run(log, state, now); };
+LogOwner::Operation restart_with(LogRestart::State state,
+                                 TruncatedBatches batches = TruncatedBatches::kDelete) {
+  return [state = std::move(state), batches](Log& log, WallMs now) {
+    return LogRestart::run(log, state, now, batches);
+  };
 }
 
-LogOwner::Operation restart_at(Offset start) {
-  return [start](Log& log, WallMs now) { return log.truncate_fully_and_start_at(start, now); };
+LogOwner::Operation restart_at(Offset start, TruncatedBatches batches = TruncatedBatches::kDelete) {
+  return [start, batches](Log& log, WallMs now) {
+    return log.truncate_fully_and_start_at(start, now, std::nullopt, batches);
+  };
 }
 
 bool has_only_markers(Bytes batches) {
@@ -102,11 +107,10 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
   if (whole->empty() && !fetched.records.empty())  // KIP-74
     return reject(fetched.offset, "the first batch is incomplete", std::move(done));
   fetched.records = *whole;
-  if (role_.compaction().must_start_over(log(), *whole)) {
-    host_.logger.warn("replication",
-                      fmt::format("{}: copying the log again: it may stem from an earlier assignment, and "
-                                  "the leader has compacted beyond its end, offset {}",
-                                  owner_.name(), log().log_end().value));
+  if (role_.compaction().must_start_over(log(), *whole, role_.may_be_outdated())) {
+    host_.logger.warn("replication", fmt::format("{}: copying the log again: it may be an outdated copy, and "
+                                                 "the leader has compacted beyond its end, offset {}",
+                                                 owner_.name(), log().log_end().value));
     return cut([](Log& log, WallMs now) { return log.truncate_fully_and_start_at(log.log_start(), now); },
                std::move(done));
   }
@@ -234,26 +238,66 @@ void PartitionFollower::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, D
   std::optional<EpochEnd> own;
   if (const auto end = log().end_offset_for_epoch(leader.epoch)) own = EpochEnd{end->epoch, end->end_offset};
   const Offset to = truncation_offset(leader, own, log().log_end());
-  host_.logger.info(
+  // A leader that has copied a compacted log may lack a whole epoch, although it lacks no offset.
+  const bool may_be_compacted = (log().options().cleanup_compact || log().cleaned_to()) &&
+                                leader.end >= role_.high_watermark() && to < role_.high_watermark();
+  defend_or_truncate(epoch, to, may_be_compacted ? Truncation::kKeep : judge(to), std::move(done));
+}
+
+Truncation PartitionFollower::judge(Offset to) const {
+  return judge_truncation(to, role_.high_watermark(), role_.is_current(), role_.defence().standing());
+}
+
+void PartitionFollower::defend_or_truncate(LeaderEpoch epoch, Offset to, Truncation verdict, Done done) {
+  if (verdict == Truncation::kReport || verdict == Truncation::kRefuse)
+    return defend(epoch, to, verdict, std::move(done));
+  const std::string line =
+      fmt::format("{}: truncating from offset {} to {}, as broker {} leads in epoch {}", owner_.name(),
+                  log().log_end().value, to.value, role_.known_leader().id.value, epoch.value);
+  const bool forced = verdict == Truncation::kForced;
+  if (forced || verdict == Truncation::kPermitted) {
+    host_.forced_truncations += forced ? 1 : 0;
+    const std::string alarm = fmt::format(
+        "{}. The records below offset {} were committed{}. `moldau storage removed {} --records` prints them",
+        line, role_.high_watermark().value, forced ? "" : ", and an unclean election has given them up",
+        log().directory());
+    forced ? host_.logger.error("replication", alarm) : host_.logger.warn("replication", alarm);
+  } else {
+    host_.logger.info("replication", line);
+  }
+  truncate(epoch, to, verdict == Truncation::kDiscard ? TruncatedBatches::kDelete : TruncatedBatches::kKeep,
+           std::move(done));
+}
+
+// The next fetch tells the leader at once. After that, an error makes the fetcher back off.
+void PartitionFollower::defend(LeaderEpoch epoch, Offset to, Truncation verdict, Done done) {
+  reached<"a follower refuses to truncate committed records">();
+  if (verdict == Truncation::kRefuse || std::exchange(reported_epoch_, epoch) == epoch)
+    return done({.error = ErrorCode::kReplicaNotAvailable});
+  host_.logger.error(
       "replication",
-      fmt::format("{}: truncating from offset {} to {}: the leader's epoch {} ends at {}", owner_.name(),
-                  log().log_end().value, to.value, leader.epoch.value, leader.end.value));
-  truncate(epoch, to, std::move(done));
+      fmt::format("{}: refusing to truncate to offset {}, as broker {} demands: the records below offset {} "
+                  "are committed. The controller will compare the logs",
+                  owner_.name(), to.value, role_.known_leader().id.value, role_.high_watermark().value));
+  if (host_.on_conflict) host_.on_conflict(owner_.identity().id, epoch, host_.self);
+  Followed accusing{.position = position()};
+  accusing.position.defended = role_.high_watermark();
+  done(accusing);
 }
 
 void PartitionFollower::restart_in(LeaderEpoch epoch, LeaderRange leader, Done done) {
   if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   const RestartPoint point = restart_point(leader, log().log_end());
   if (point.what == RestartPoint::What::kKeep) return durable_position(epoch, std::move(done));
+  if (point.what == RestartPoint::What::kTruncate)
+    return defend_or_truncate(epoch, point.at, judge(point.at), std::move(done));
   // A log that starts over at a later offset would no longer show that it has lost records.
-  if (point.what == RestartPoint::What::kStartOver && checkpoint_.holds_appends())
-    return done({.error = ErrorCode::kKafkaStorageError});
+  if (checkpoint_.holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});
   host_.logger.warn(
       "replication",
       fmt::format(
           "{}: the log ends at offset {}, outside the leader's range {} to {}; continuing from offset {}",
           owner_.name(), log().log_end().value, leader.start.value, leader.end.value, point.at.value));
-  if (point.what == RestartPoint::What::kTruncate) return truncate(epoch, point.at, std::move(done));
   cut(restart_at(point.at), std::move(done));
 }
 
@@ -297,17 +341,17 @@ void PartitionFollower::restart_from(LeaderEpoch epoch, Offset log_start, ports:
 }
 
 // Only an unclean election truncates into the remote part. The records below the offset stay in the log.
-void PartitionFollower::truncate(LeaderEpoch epoch, Offset to, Done done) {
-  if (!cuts_remote_part(log(), to)) return cut(truncation_to(to), std::move(done));
+void PartitionFollower::truncate(LeaderEpoch epoch, Offset to, TruncatedBatches batches, Done done) {
+  if (!cuts_remote_part(log(), to)) return cut(truncation_to(to, batches), std::move(done));
   if (!host_.remote_logs) return postpone_restart("this broker has no remote store", std::move(done));
   const auto is_wanted = [this, watch = lifetime_.watch(), epoch] {
     return watch.alive() && role_.epoch() == epoch && !owner_.retiring();
   };
-  auto replayed = [this, is_wanted, epoch, to, end = log().log_end(),
+  auto replayed = [this, is_wanted, epoch, to, batches, end = log().log_end(),
                    done = std::move(done)](Result<std::string> producers) mutable {
     if (!is_wanted()) return done({.error = ErrorCode::kNotLeaderOrFollower});
     owner_.when_open(
-        [this, epoch, to, end, producers = std::move(producers), done = std::move(done)]() mutable {
+        [this, epoch, to, batches, end, producers = std::move(producers), done = std::move(done)]() mutable {
           if (!role_.follows(epoch) || log().log_end() != end || !cuts_remote_part(log(), to))
             return durable_position(epoch, std::move(done));
           if (!producers && producers.error().code != ErrorCode::kCorruptMessage)
@@ -318,9 +362,9 @@ void PartitionFollower::truncate(LeaderEpoch epoch, Offset to, Done done) {
                 "replication",
                 fmt::format("{}: cannot rebuild the producer state: {}; continuing like a new replica",
                             owner_.name(), producers.error().message));
-            return cut(restart_at(log().log_start()), std::move(done));
+            return cut(restart_at(log().log_start(), batches), std::move(done));
           }
-          cut(restart_with({to, log().log_start(), log().leader_epochs(), *std::move(producers)}),
+          cut(restart_with({to, log().log_start(), log().leader_epochs(), *std::move(producers)}, batches),
               std::move(done));
         });
   };

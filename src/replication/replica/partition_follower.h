@@ -59,7 +59,10 @@ class PartitionFollower {
   void append_batches(Fetched fetched, OpenFiles open_files, Done done);
   void append_after_open(Fetched fetched, Done done);
   void reject(Offset offset, const std::string& why, Done done);
-  void truncate(LeaderEpoch epoch, Offset to, Done done);
+  void defend_or_truncate(LeaderEpoch epoch, Offset to, Truncation verdict, Done done);
+  void defend(LeaderEpoch epoch, Offset to, Truncation verdict, Done done);
+  Truncation judge(Offset to) const;
+  void truncate(LeaderEpoch epoch, Offset to, TruncatedBatches batches, Done done);
   void postpone_restart(const std::string& why, Done done);
   void cut(LogOwner::Operation how, Done done);
   void cut_done(Status status, Done done);
@@ -72,6 +75,7 @@ class PartitionFollower {
   io::Task when_flushed_;                          // of durable_position: outlasts flushes that fail
   std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
   Instant next_check_{};  // before it, the leader gets no further request to check its log
+  LeaderEpoch reported_epoch_ = kNoLeaderEpoch;  // its leader has been told of a conflict
   bool syncing_for_log_start_ = false;
   io::Lifetime lifetime_;
 };

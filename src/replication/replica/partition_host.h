@@ -77,6 +77,10 @@ struct PartitionHost {
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
   Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
   bool shutting_down = false;                   // leaders take their partitions to slack 0
+  bool claim_accepted = true;                   // the controller counts the broker's last stop as clean
+  uint64_t forced_truncations = 0;              // Truncation::kForced
+  // `replica` has records that the leader of that epoch must not lack.
+  std::function<void(const TopicPartition&, LeaderEpoch, BrokerId replica)> on_conflict{};
   // Asks the controller for a change of the ISR; its answer comes to the partition's on_isr_answer.
   std::function<void(const TopicPartition&, IsrChange)> propose{};
   std::shared_ptr<ReplicationQuota> leader_quota{};  // of what followers fetch; null: none

@@ -48,9 +48,19 @@ void PartitionMaintenance::retain(io::Task done) {
   }
   if (owner_.options().log.tiered && owner_.available())
     assign_leading_epochs(owner_, LeadingEpochs::kOnlyUploaded);
-  if (!owner_.available() || !log().retention_due(now_ms(), role_.high_watermark(), uploaded(false)))
+  if (!owner_.available() || !log().retention_due(now_ms(), retention_bound(), uploaded(false)))
     return done();
   flush_and_retain({.done = std::move(done)});
+}
+
+// Only the leader raises the log start offset: a follower with a wrong clock or limit would stay in the ISR without its records.
+// What local retention evicts is still in the remote tier. A full disk may keep a follower from hearing of its leader.
+Offset PartitionMaintenance::retention_bound() const {
+  const bool is_full =
+      owner_.lacks_disk_space() ||
+      (host_.reserves && !host_.reserves->admits(log().directory(), io::SpaceUse::kReplication));
+  if (role_.leader() || log().options().uploads() || is_full) return role_.high_watermark();
+  return std::min(role_.high_watermark(), log().log_start());
 }
 
 void PartitionMaintenance::retain_unflushed() {
@@ -59,7 +69,7 @@ void PartitionMaintenance::retain_unflushed() {
 
 void PartitionMaintenance::evict_uploaded() {
   if (owner_.options().log.uploads() && owner_.options().log.remote_copy_lag_ms != 0) end_copy_lag();
-  if (owner_.available() && log().retention_due(now_ms(), role_.high_watermark(), uploaded(true)))
+  if (owner_.available() && log().retention_due(now_ms(), retention_bound(), uploaded(true)))
     flush_and_retain({.evicts = true, .done = [] {}});
 }
 
@@ -108,8 +118,7 @@ void PartitionMaintenance::flush_and_retain(Retention check) {
 // One at a time, because segments must be renamed from the oldest on.
 void PartitionMaintenance::retain_once(Retention check) {
   if (!owner_.available() || retaining_) return check.done();
-  auto scan =
-      log().prepare_retention(now_ms(), role_.high_watermark(), check.unflushed, uploaded(check.evicts));
+  auto scan = log().prepare_retention(now_ms(), retention_bound(), check.unflushed, uploaded(check.evicts));
   if (!scan) return check.done();
   retaining_ = true;
   owner_.run_work(std::move(scan),

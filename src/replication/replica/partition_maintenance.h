@@ -40,6 +40,7 @@ class PartitionMaintenance {
 
   Log& log() const { return owner_.log(); }
   WallMs now_ms() const { return host_.lane.clock().wall_ms(); }
+  Offset retention_bound() const;
   Uploaded uploaded(bool evicts) const;
   void end_copy_lag();
   void flush_and_retain(Retention check);

@@ -51,7 +51,13 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
     outcome.preferred_replica = role_.leader()->preferred_replica(request.rack, part.offset);
     if (outcome.preferred_replica) return read;
   }
-  if (diverges(part, outcome)) return read;
+  if (request.replica && role_.leader() && !role_.accepts_records())  // no progress counts in a doubted epoch
+    return {.outcome = {.error = ErrorCode::kNotLeaderOrFollower}};
+  if (diverges(part, outcome)) {
+    if (request.replica) role_.on_diverging_fetch(request, part);
+    if (request.replica && !role_.accepts_records()) outcome = {.error = ErrorCode::kNotLeaderOrFollower};
+    return read;
+  }
   if (log().is_remote(part.offset)) {  // neither settled nor a follower's progress
     if (request.replica) outcome.error = ErrorCode::kOffsetMovedToTieredStorage;
     read.not_here = !request.replica;

@@ -27,6 +27,7 @@ void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
   if (new_epoch) {
     log().assign_epoch(term.epoch, log().log_end());
     compaction_.begin_epoch(host_.self);
+    defence_.on_lead(term.epoch, log().log_end());
   }
   compaction_.set_replicas(term.replicas);
   if (!leader_) owner_.uncommitted().restart(log().log_end());
@@ -81,7 +82,7 @@ ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {
 ErrorCode PartitionRole::check_leader(LeaderEpoch current_leader_epoch) const {
   if (owner_.unavailable()) return ErrorCode::kNotLeaderOrFollower;
   if (const ErrorCode error = check_epoch(current_leader_epoch); error != ErrorCode::kNone) return error;
-  return leader_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+  return accepts_records() ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
 // ---- the high watermark
@@ -119,9 +120,8 @@ void PartitionRole::reset_high_watermark(Offset known) {
 
 void PartitionRole::follow_high_watermark(Offset leaders) {
   const Offset before = high_watermark_;
-  reset_high_watermark(leaders);
-  if (high_watermark_ > before) return grown();
-  if (high_watermark_ < before) watches_.note_change();
+  reset_high_watermark(std::max(leaders, before));  // a new leader may not know it yet
+  if (high_watermark_ > before) grown();
 }
 
 // ---- followers
@@ -144,6 +144,21 @@ void PartitionRole::on_follower_fetch(const ports::FetchRequest& request, const 
   follower_deletions_.release();
   if (effect.high_watermark_rose) grown();
   review_members();
+}
+
+// A process that was replaced proves nothing about its replica.
+void PartitionRole::on_diverging_fetch(const ports::FetchRequest& request, const ports::FetchPart& part) {
+  const BrokerId follower = request.replica->id;
+  const auto standing = host_.brokers->standing(follower);
+  if (!standing || standing->epoch != request.replica->epoch) return;
+  const bool is_longer =
+      part.offset > log().log_end() && part.log_start >= log().log_start() && !defence_.is_given_up(follower);
+  if (!defence_.on_diverging(epoch_, log().log_end(), {part.defended_offset >= Offset(0), is_longer})) return;
+  host_.logger.warn("replication",
+                    fmt::format("{}: giving up the leadership until the logs are compared: this log ends at "
+                                "offset {}, and broker {} has other records, up to offset {}",
+                                owner_.name(), log().log_end().value, follower.value, part.offset.value));
+  if (host_.on_conflict) host_.on_conflict(owner_.identity().id, epoch_, follower);
 }
 
 void PartitionRole::propose(const std::optional<IsrChange>& change) const {

@@ -1,6 +1,7 @@
 // PartitionRole: whether a replica leads or follows, and its high watermark. It drives the pure Leader: it sends the ISR proposals, and
 // completes the requests that wait for followers. Owner: the partition's lane.
 #pragma once
+#include "replication/partition_defence.h"
 #include "replication/replica/coordinated_compaction.h"
 #include "replication/replica/partition_watches.h"
 #include "replication/waits/ack_waits.h"
@@ -22,6 +23,13 @@ class PartitionRole {
   PartitionWatches& watches() { return watches_; }
   CoordinatedCompaction& compaction() { return compaction_; }
   const CoordinatedCompaction& compaction() const { return compaction_; }
+  PartitionDefence& defence() { return defence_; }
+  bool is_current() const { return defence_.is_current(host_.claim_accepted); }
+  // Compaction may have removed tombstones that this log has never had.
+  bool may_be_outdated() const {
+    return defence_.may_be_old_copy(host_.claim_accepted) && compaction_.continuity().may_be_outdated();
+  }
+  bool accepts_records() const { return leader_ && !defence_.is_doubted(epoch_); }
 
   // ---- only for Partition, which changes its other parts in the same step
   bool leads_in(LeaderEpoch epoch) const { return leader_ && epoch == epoch_; }
@@ -36,6 +44,7 @@ class PartitionRole {
   AckWaits& ack_waits() { return ack_waits_; }
   void on_follower_fetch(const ports::FetchRequest& request, const ports::FetchPart& part,
                          ports::FetchOutcome& outcome);
+  void on_diverging_fetch(const ports::FetchRequest& request, const ports::FetchPart& part);
   // Proposes to let go of followers that lag; now and then.
   void shrink_isr();
   // After the host's shutting_down has changed.
@@ -62,6 +71,7 @@ class PartitionRole {
   PartitionLog& owner_;
   PartitionHost& host_ = owner_.host();
   CoordinatedCompaction compaction_{host_};
+  PartitionDefence defence_;
   LeaderEpoch epoch_ = kNoLeaderEpoch;
   BrokerId leader_id_ = kNoBroker;
   std::optional<Leader> leader_;

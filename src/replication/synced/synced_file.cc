@@ -81,7 +81,7 @@ io::IoResult<SyncedFile> load_synced_file(io::FileSystem& files, const std::vect
   return content;
 }
 
-SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, CrashWitness& witness,
+SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, const CrashWitness& witness,
                                   const Uuid& incarnation, io::Logger& logger) {
   std::vector<std::string> roots;
   roots.reserve(directories.size());
@@ -108,7 +108,6 @@ SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, 
           log.parsed.kind == LogDirectoryKind::kLog || log.parsed.kind == LogDirectoryKind::kFuture;
       if (!is_replica || !claim.file.topics.contains(topic)) continue;
       partitions[topic].push_back(log.parsed.partition.value);
-      witness.expect_undamaged({topic, log.parsed.partition});
     }
   }
   for (auto& [topic, indexes] : partitions) claim.replicas.push_back({topic, std::move(indexes)});

@@ -34,8 +34,7 @@ struct SyncedClaim {
 };
 
 // Adds `incarnation` to the file, so that the claim survives a crash during this start. A file in doubt is removed.
-// The witness will check the claimed logs for damage.
-SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, CrashWitness& witness,
+SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, const CrashWitness& witness,
                                   const Uuid& incarnation, io::Logger& logger);
 
 }  // namespace moldau

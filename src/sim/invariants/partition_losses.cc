@@ -59,7 +59,9 @@ void PartitionLedger::check_election(const PartitionRegistration& next,
       next.recovery_state != LeaderRecoveryState::kRecovering)
     return;
   if (may_lose) lossy_epoch_ = next.leader_epoch.value;
-  const int64_t kept = committed_end_of(replicas_[next.leader]);
+  const ReplicaSight& winner = replicas_[next.leader];
+  // A missing log is created only after the election.
+  const int64_t kept = winner.outdated && winner.may_be_deleted ? 0 : committed_end_of(winner);
   if (kept == committed_end()) return rare_.met("an unclean election kept all records");
   for (const auto& [id, sight] : replicas_) {
     if (!next.replicas.contains(id) || sight.outdated || committed_end_of(sight) <= kept || !could_report(id))

@@ -25,6 +25,8 @@ ClusterPlan draw_power_plan(Prng& prng) {
   plan.topic_configs["flush.messages"] = "1";
   plan.topic_configs.erase("unclean.leader.election.enable");
   plan.unclean_elections = false;
+  // A synced log that no other one confirms waits that long for an absent replica.
+  plan.node_configs.try_emplace("unclean.recovery.timeout.ms", "10000");
   plan.eligible_leaders |= prng.chance(70);
   plan.node_configs["moldau.journal.bytes"] = std::to_string(65536 << prng.below(5));
   if (prng.chance(50)) use_two_log_dirs(plan);

@@ -236,7 +236,17 @@ bool ClusterWorld::awaits_operator() {
     const auto lost_disk = [&](int32_t id) {
       return id >= 0 && !image.broker(BrokerId(id))->has_online_dir(p->directory_of(BrokerId(id)));
     };
-    return p && !p->has_leader() && std::ranges::count_if(p->replicas.raw(), lost_disk) >= plan_.min_isr;
+    // Also a log that was created again, and is still empty.
+    const auto has_nothing = [&](int32_t id) {
+      const auto sight = entry.second.replicas().find(BrokerId(id));
+      return lost_disk(id) || (sight != entry.second.replicas().end() && sight->second.may_be_deleted &&
+                               sight->second.log_end == 0);
+    };
+    if (!p) return false;
+    // A conflict is false unless an election has lost records.
+    if (p->has_leader()) return !p->in_conflict.empty() && entry.second.has_lost_records();
+    return std::ranges::any_of(p->replicas.raw(), lost_disk) &&
+           std::ranges::count_if(p->replicas.raw(), has_nothing) >= plan_.min_isr;
   });
 }
 

@@ -88,7 +88,8 @@ void both_holders_are_away(ClusterStage& s) {
 void expect_wait_for_old_leader(ClusterStage& s, const Roles& r) {
   s.await("the holder is an unclean member",
           [&] { return s.is_unclean(r.holder) && !s.registration(r.holder).fenced; });
-  s.expect("the holder has lost committed records", s.log_end(r.holder) < s.committed_end());
+  s.expect("the holder has lost committed records, or has no log",
+           s.replica(r.holder).outdated || s.log_end(r.holder) < s.committed_end());
   s.expect_no_leader_for(3s);
   s.heal(r.leader, r.laggard);
   s.heal(r.leader, r.holder);

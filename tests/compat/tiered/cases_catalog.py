@@ -7,6 +7,7 @@ from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.batches import batch
 from harness.bodies_admin import delete_records
 from harness.cases import case
+from harness.commands import moldau
 from harness.topics import append, create, create_on, delete_on, topic_metadata
 from harness.waiting import wait_until
 
@@ -96,7 +97,7 @@ def a_broker_writes_lost_remote_log_metadata_back(context):
     node.stop()
     for folder in node.data.glob(f"{CATALOG}-*"):
         shutil.rmtree(folder)
-    node.start()
+    moldau(node.start(), "elect", "unclean", "--all")
     check_records(node, "events", 0, 35)
     node.stop()
     (node.data / SNAPSHOT).unlink()

@@ -172,7 +172,7 @@ def lost_segment_metadata_does_not_raise_the_log_start(context):
     node.stop()
     for path in node.data.glob("*remote?log?metadata*"):
         shutil.rmtree(path) if path.is_dir() else path.unlink()
-    node.start()
+    moldau(node.start(), "elect", "unclean", "--all")
     wait_for_line(node, "lacks the offsets 0 to 29")
     assert listed(node, "t", EARLIEST) == 0
     wait_for_segments(context, 0, 10, 20)

@@ -65,7 +65,12 @@ class BrokerNode : public sim::Process {
       };
     }
     assignment_ = std::make_unique<Assignment>(
-        Assignment::Parts{lane(), runtime_.logger(), runtime_.random(), *directories_, *partitions_, kSelf,
+        Assignment::Parts{lane(),
+                          runtime_.logger(),
+                          runtime_.random(),
+                          *directories_,
+                          *partitions_,
+                          kSelf,
                           [&options](const ClusterImage&, std::string_view) { return options; },
                           [&failures](size_t, const Error& error) { failures.push_back(error.message); },
                           {},
@@ -136,6 +141,16 @@ class BrokerBench {
     record.topic_id = replay_.image().topic(name)->id;
     record.leader = leader.value;
     record.isr = {kSelf.value};
+    RecordBuffer records;
+    records.add(record, 0);
+    add(records);
+  }
+  // Outside the ISR.
+  void add_replica(const std::string& name, BrokerId broker) {
+    protocol::PartitionChangeRecord record;
+    record.partition_id = 0;
+    record.topic_id = replay_.image().topic(name)->id;
+    record.replicas = {kSelf.value, broker.value};
     RecordBuffer records;
     records.add(record, 0);
     add(records);

@@ -202,6 +202,7 @@ class ReplicaNode : public sim::Process {
     const ImageChange change = std::move(changes_.front());
     changes_.pop_front();
     if (const BrokerRegistration* own = change.image->broker(self_)) epoch_ = own->epoch;
+    fetchers_->set_broker_epoch(epoch_);
     assignment_->apply(change.image, change.delta, [this, image = change.image] {
       images_.publish(image, [this, offset = image->offset()] {
         applied_ = offset;

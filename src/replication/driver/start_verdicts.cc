@@ -1,0 +1,154 @@
+#include "replication/driver/start_verdicts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "metadata/safety_version.h"
+
+namespace moldau {
+namespace {
+
+// -1 unless every directory was closed in the same epoch.
+BrokerEpoch epoch_of_clean_stop(const DataDirectories& directories) {
+  std::optional<int64_t> epoch;
+  for (size_t i = 0; i < directories.roots(); ++i) {
+    const auto of_this = directories.root(i).clean_shutdown_broker_epoch();
+    if (directories.failed(i) || !of_this || (epoch && *epoch != *of_this)) return BrokerEpoch(-1);
+    epoch = of_this;
+  }
+  return BrokerEpoch(epoch.value_or(-1));
+}
+
+bool all_nodes_compare_logs(const ClusterImage& image, const PartitionRegistration& partition) {
+  const ReplicaList registered =
+      partition.replicas.where([&](int32_t id) { return image.broker(BrokerId(id)) != nullptr; });
+  bool all = registered.size() > 1 && std::ranges::all_of(registered.raw(), [&](int32_t id) {
+               return has_safety_version(image, BrokerId(id));
+             });
+  image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
+    all = all && has_safety_version(controller.features);
+  });
+  return all;
+}
+
+ReplicaStanding standing_at_start(const ClusterImage& image, const PartitionRegistration& partition,
+                                  BrokerId self) {
+  return {.replicated = partition.replicas.size() > 1,
+          .counted = partition.is_clean_member(self),
+          .has_slack = partition.slack > 0,
+          .compares_logs = all_nodes_compare_logs(image, partition),
+          .settles_conflicts = settles_conflicts(image, partition)};
+}
+
+}  // namespace
+
+StartVerdicts::StartVerdicts(LocalReplicas& replicas, const Checkpoints& checkpoints)
+    : replicas_(replicas),
+      checkpoints_(checkpoints),
+      previous_epoch_(p_.directories.witness().claimed_epoch()) {
+  claim_open_ = previous_epoch_.value >= 0;
+  if (!claim_open_) previous_epoch_ = epoch_of_clean_stop(p_.directories);
+  if (previous_epoch_.value >= 0) claim_ = claim_open_ ? StopClaim::kCrash : StopClaim::kClean;
+}
+
+bool StartVerdicts::claim_synced(std::span<const SyncedTopic> topics) {
+  if (claim_ != StopClaim::kNone || topics.empty()) return false;
+  claim_ = StopClaim::kSynced;
+  claim_open_ = true;
+  for (const SyncedTopic& topic : topics)
+    for (const int32_t index : topic.partitions) synced_.insert({topic.topic_id, PartitionId(index)});
+  return true;
+}
+
+// The response may come after the logs were judged, so the partitions apply it to their verdicts.
+void StartVerdicts::on_registered(bool claim_refused) {
+  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
+    PartitionLane& lane = p_.partitions.lane(i);
+    lane.lane().run([&lane, claim_refused] { lane.host()->claim_accepted = !claim_refused; });
+  }
+}
+
+// Without a log, any directory's checkpoint files may be the ones that knew it.
+ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const HostedLog& where,
+                                           const Found& found) const {
+  const Uuid directory = replicas_.assigned(id)->directory_of(p_.self);
+  ReplicaEvidence evidence{
+      .claim = claim_ != StopClaim::kSynced || synced_.contains(id) ? claim_ : StopClaim::kNone,
+      .directory_gone =
+          directory == kLostDirectory || (!directory.is_reserved() && !p_.directories.root_of(directory)),
+      .log_end = found.log ? std::optional(found.log->log_end()) : std::nullopt,
+      .partial_copy = found.partial_copy,
+      .damaged = found.log && !found.log->damage().ranges().empty()};
+  // The witness knows logs by their topic ids.
+  if (!found.log && (found.name_reused || claim_ == StopClaim::kCrash)) return evidence;
+  const LogName name(where.topic, id.partition);
+  for (size_t root = 0; root < p_.directories.roots(); ++root) {
+    if (found.log && root != where.place.root) continue;
+    evidence.high_watermark =
+        std::max(evidence.high_watermark, checkpoints_.find(root, CheckpointKind::kHighWatermark, name));
+    evidence.recovery_point =
+        std::max(evidence.recovery_point, checkpoints_.find(root, CheckpointKind::kRecoveryPoint, name));
+  }
+  return evidence;
+}
+
+ReplicaVerdict StartVerdicts::judge(const TopicPartition& id, const HostedLog& where, const Found& found) {
+  ReplicaEvidence evidence = evidence_of(id, where, found);
+  const std::string difference = p_.directories.witness().testify(id, found.log, evidence);
+  const ReplicaVerdict verdict = judge_replica(evidence);
+  const auto path = [&] { return p_.directories.root(where.place.root).path_of(where.place.name); };
+  if (verdict.refutes_claim) refutation_ = difference.empty() ? path() + " is damaged" : difference;
+  const Offset end = evidence.log_end.value_or(Offset(0));
+  if (verdict.committed > end)
+    p_.logger.warn(
+        "log", fmt::format("{} had committed records up to offset {}, and its log {}: only another replica "
+                           "can restore them",
+                           path(), verdict.committed.value,
+                           found.log ? fmt::format("ends at {}", end.value) : "is missing"));
+  if (!must_report_loss(evidence, verdict,
+                        standing_at_start(replicas_.image(), *replicas_.assigned(id), p_.self)))
+    return verdict;
+  incomplete_.insert(id);
+  // An offset beyond the log's end, so that the next start finds the loss again.
+  losses_.add(
+      id, {where.place.root, where.topic, verdict.committed > end ? verdict.committed : end + int64_t{1}});
+  return verdict;
+}
+
+void StartVerdicts::settle(std::move_only_function<void(bool)> done) {
+  synced_.clear();
+  if (p_.directories.offline() > 0) return done(settle_claim());  // the witness notes nothing then
+  std::vector<std::string> roots;
+  roots.reserve(p_.directories.roots());
+  for (size_t i = 0; i < p_.directories.roots(); ++i) roots.push_back(p_.directories.root(i).root());
+  p_.directories.pool(0).call(
+      p_.lane,
+      [&files = p_.directories.root(0).files(), roots = std::move(roots)] {
+        return CrashWitness::fingerprint(files, roots);
+      },
+      lifetime_.guard([this, done = std::move(done)](const io::IoResult<int64_t>& fingerprint) mutable {
+        p_.directories.witness().set_fingerprint(fingerprint);
+        done(settle_claim());
+      }));
+}
+
+// The broker has been fenced so far, so no election has relied on its claim. A refuted one stays open until the broker
+// is unfenced, so that a stop before then leaves no clean epoch.
+bool StartVerdicts::settle_claim() {
+  if (!claim_open_) return false;
+  const std::string& doubt = refutation_.empty() ? p_.directories.witness().doubt() : refutation_;
+  claim_open_ = !doubt.empty();
+  if (claim_open_)
+    p_.logger.warn("log", "the last stop counts as unclean: " + doubt +
+                              ". Registering again when the session has expired");
+  else if (claim_ == StopClaim::kSynced)
+    p_.logger.info("log", "the replicas of topics with flush.messages=1 were registered as synced");
+  else
+    p_.logger.info(
+        "log", fmt::format("the logs are whole after the crash in broker epoch {}", previous_epoch_.value));
+  return claim_open_;
+}
+
+}  // namespace moldau

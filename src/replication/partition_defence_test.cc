@@ -1,0 +1,76 @@
+#include "replication/partition_defence.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau {
+namespace {
+
+PartitionDefence restarted_leader() {
+  PartitionDefence defence;
+  defence.on_start({.completeness = Completeness::kComplete}, Offset(10));
+  defence.observe(ConflictStanding::kDefends, true, true);
+  return defence;
+}
+
+TEST(Defence, OnlyADecisionPermitsATruncationBelowTheHighWatermark) {
+  const auto judge = [](ConflictStanding standing) {
+    return judge_truncation(Offset(4), Offset(5), true, standing);
+  };
+  EXPECT_EQ(judge(ConflictStanding::kDefends), Truncation::kReport);
+  EXPECT_EQ(judge(ConflictStanding::kInConflict), Truncation::kRefuse);
+  EXPECT_EQ(judge(ConflictStanding::kMayTruncate), Truncation::kPermitted);
+  EXPECT_EQ(judge(ConflictStanding::kUnsupported), Truncation::kForced);
+}
+
+TEST(Defence, ATailIsKeptIfTheHighWatermarkMayBeOld) {
+  EXPECT_EQ(judge_truncation(Offset(5), Offset(5), true, ConflictStanding::kDefends), Truncation::kDiscard);
+  EXPECT_EQ(judge_truncation(Offset(5), Offset(5), false, ConflictStanding::kDefends), Truncation::kKeep);
+}
+
+TEST(Defence, ARefusedClaimMakesALogOldUntilItIsInSync) {
+  PartitionDefence defence;
+  defence.on_start({.completeness = Completeness::kComplete}, Offset(10));
+  EXPECT_TRUE(defence.is_current(true));
+  EXPECT_FALSE(defence.is_current(false));
+  defence.observe(ConflictStanding::kDefends, true, false);
+  EXPECT_TRUE(defence.is_current(false));
+}
+
+TEST(Defence, OnlyACleanStopRulesOutAnOldCopy) {
+  for (const bool clean : {false, true}) {
+    PartitionDefence defence;
+    defence.on_start({.completeness = Completeness::kComplete, .after_clean_stop = clean}, Offset(10));
+    EXPECT_EQ(defence.may_be_old_copy(true), !clean);
+    EXPECT_TRUE(defence.may_be_old_copy(false));
+  }
+}
+
+TEST(Defence, AnAccusedLeaderIsInDoubtForOneEpoch) {
+  PartitionDefence defence = restarted_leader();
+  EXPECT_TRUE(defence.on_diverging(LeaderEpoch(3), Offset(20), {.defends = true}));
+  EXPECT_FALSE(defence.on_diverging(LeaderEpoch(3), Offset(20), {.defends = true}));
+  EXPECT_TRUE(defence.is_doubted(LeaderEpoch(3)));
+  EXPECT_FALSE(defence.is_doubted(LeaderEpoch(4)));
+  defence.observe(ConflictStanding::kUnsupported, true, true);  // no controller would end the epoch
+  EXPECT_FALSE(defence.is_doubted(LeaderEpoch(3)));
+}
+
+TEST(Defence, ALeaderYieldsToALongerLogOnceAndOnlyBeforeItAppends) {
+  EXPECT_FALSE(restarted_leader().on_diverging(LeaderEpoch(3), Offset(11), {.is_longer = true}));
+  PartitionDefence defence = restarted_leader();
+  EXPECT_TRUE(defence.on_diverging(LeaderEpoch(3), Offset(10), {.is_longer = true}));
+  EXPECT_FALSE(defence.on_diverging(LeaderEpoch(5), Offset(10), {.is_longer = true}));
+}
+
+TEST(Defence, OnlyTheLastLeadersOwnRecordsAreKnownAsUncommitted) {
+  PartitionDefence defence;
+  defence.on_lead(LeaderEpoch(3), Offset(10));
+  defence.on_lead(LeaderEpoch(4), Offset(12));
+  EXPECT_EQ(defence.uncommitted_before(LeaderEpoch(5), Offset(8), Offset(15)), 5);
+  EXPECT_EQ(defence.uncommitted_before(LeaderEpoch(6), Offset(8), Offset(15)), 0);
+  defence.on_lead(LeaderEpoch(6), Offset(15));
+  EXPECT_EQ(defence.uncommitted_before(LeaderEpoch(7), Offset(8), Offset(15)), 0);
+}
+
+}  // namespace
+}  // namespace moldau
