@@ -45,25 +45,49 @@ Status add_candidates(Session& session, std::string_view topic, int32_t partitio
   return {};
 }
 
+// An election of a partition with a leader gives up the records of its replicas in conflict. Other controllers know none.
+bool warn_of_conflicts(Session& session,
+                       const std::vector<std::pair<std::string_view, int32_t>>& partitions) {
+  bool any = false;
+  for (const auto& [topic, partition] : partitions) {
+    const Result<json::Value> history = request_partition_history(session.cluster, topic, partition);
+    if (!history) break;
+    for (const json::Value& broker :
+         json::elements(json::find(json::find(&*history, "now"), "in_conflict"))) {
+      any = true;
+      session.warn(fmt::format("{}-{}: broker {} would give up committed records that the leader lacks",
+                               topic, partition, json::as_integer<int32_t>(&broker).value_or(-1)));
+    }
+  }
+  return any;
+}
+
 }  // namespace
 
 Status preview_unclean_elections(Session& session, const ElectionScope& scope) {
   TRY(check_scope(scope));
   TRY_ASSIGN(const auto topics, all_topics(session.cluster));
   TRY_ASSIGN(const auto requests, election_requests(topics, scope));
-  std::set<std::pair<std::string_view, int32_t>> leaderless;
+  std::set<std::pair<std::string_view, int32_t>> leaderless, under_replicated;
   for (const TopicInfo& topic : topics)
     for (const PartitionInfo& partition : topic.partitions)
-      if (!partition.has_leader()) leaderless.emplace(topic.name, partition.index);
+      if (!partition.has_leader())
+        leaderless.emplace(topic.name, partition.index);
+      else if (partition.isr.size() < partition.replicas.size())
+        under_replicated.emplace(topic.name, partition.index);
   CandidateList list;
+  std::vector<std::pair<std::string_view, int32_t>> led;
   for (const protocol::ElectLeadersRequest& request : requests)
     for (const auto& named : *request.topic_partitions)
       for (const int32_t partition : named.partitions)
         if (leaderless.contains({named.topic, partition}))
           TRY(add_candidates(session, named.topic, partition, list));
+        else if (under_replicated.contains({named.topic, partition}))
+          led.emplace_back(named.topic, partition);
+  const bool has_conflicts = warn_of_conflicts(session, led);
   if (!list.table.rows.empty() || session.format == Format::kJson)
     print(session.out, session.format, list.table);
-  else
+  else if (!has_conflicts)
     session.out << "no partition needs an election\n";
   for (const int32_t broker : list.silent_brokers)
     session.warn(fmt::format("broker {} has not reported its log: records that only it has would be lost too",
