@@ -340,7 +340,8 @@ void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic,
     if (assigned && !directories_->failed(*assigned)) return reports_->report(id, kLostDirectory);
   }
   const auto root = assignment_->root_of(id);
-  if (!registration || !root || !registration->replicas.contains(options_.node_id))
+  if (!registration || !root || !registration->replicas.contains(options_.node_id) ||
+      assignment_->roles().superseded().contains(id))
     return reports_->forget(id);
   const Uuid own = directory_id(*root);
   if (registration->directory_of(options_.node_id) == own)

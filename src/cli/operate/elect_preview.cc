@@ -38,6 +38,10 @@ Status add_candidates(Session& session, std::string_view topic, int32_t partitio
                                     : can_lead && *can_lead == true ? "candidate"
                                                                     : "unavailable";
     if (!number("log_end_offset") && broker != winner) list.silent_brokers.insert(broker);
+    if (broker == winner && number("log_end_offset") == 0)
+      session.warn(
+          fmt::format("{}-{}: broker {} has reported no records: whatever a missing log holds would be lost",
+                      topic, partition, broker));
     list.table.rows.push_back({topic, partition, broker, result, number("log_end_offset"),
                                number("last_epoch"), number("lost_offsets"),
                                number("lost_committed_offsets")});

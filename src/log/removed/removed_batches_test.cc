@@ -125,7 +125,8 @@ TEST_P(KeepingTruncation, IsCompletedAfterALackOfDescriptors) {
 
 TEST_P(KeepingTruncation, KeepsThemOnAFullDisk) {
   constexpr int64_t kRestartFilesBytes = 8192;  // a restart writes them before it cuts anything
-  fixture.disk->set_capacity(fixture.disk->used_bytes() + (GetParam() == Cut::kRestart ? kRestartFilesBytes : 0));
+  fixture.disk->set_capacity(fixture.disk->used_bytes() +
+                             (GetParam() == Cut::kRestart ? kRestartFilesBytes : 0));
   const Status done = cut(fixture);
   ASSERT_TRUE(done) << done.error().message;
   expect_whole(fixture);

@@ -91,13 +91,18 @@ std::vector<std::string> Assignment::stuck_replicas() const {
   constexpr size_t kMostNamed = 20;
   std::vector<TopicPartition> ids = table().in_state(LogState::kMissing);
   ids.insert(ids.begin(), roles_.defended().begin(), roles_.defended().end());
+  ids.insert(ids.end(), roles_.superseded().begin(), roles_.superseded().end());
   std::vector<std::string> messages;
   for (const TopicPartition& id : ids | std::views::take(kMostNamed)) {
     const PartitionRegistration* partition = replicas_.assigned(id);
     if (!partition) continue;
     const std::string& topic = table().log(id).topic;
-    messages.push_back(table().hosted(id) ? describe_conflict(topic, id.partition, *partition)
-                                          : describe_missing_log(topic, id.partition, p_.self));
+    if (roles_.superseded().contains(id))
+      messages.push_back(describe_superseded_log(topic, id.partition, p_.self));
+    else if (table().hosted(id))
+      messages.push_back(describe_conflict(topic, id.partition, *partition));
+    else
+      messages.push_back(describe_missing_log(topic, id.partition, p_.self));
   }
   if (ids.size() > kMostNamed)
     messages.push_back(

@@ -22,6 +22,10 @@ std::string_view why_set_aside(const FoundLog& log, const Uuid& topic_id) {
                                   : "belongs to a topic that is no longer in the metadata";
 }
 
+bool can_be_given_up(const ClusterImage& image, const PartitionRegistration& partition) {
+  return image.metadata_version().directory_assignment && settles_conflicts(image, partition);
+}
+
 }  // namespace
 
 LogOpener::LogOpener(const Parts& parts) : parts_(parts), background_(p_.directories.roots()) {
@@ -69,9 +73,10 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
     verdicts_[id] = parts_.verdicts.judge(id, new_log(id, batch), {.name_reused = was_deleted});
   }
   const auto verdict = verdicts_.find(id);
-  facts.missing = verdict != verdicts_.end() && verdict->second.missing &&
-                  replicas_.image().metadata_version().directory_assignment &&
-                  settles_conflicts(replicas_.image(), *partition);
+  // A node of an older release that registers later must not end the wait.
+  const bool may_wait =
+      replicas_.table().state(id) == LogState::kMissing || can_be_given_up(replicas_.image(), *partition);
+  facts.missing = verdict != verdicts_.end() && verdict->second.missing && may_wait;
   return facts;
 }
 
@@ -131,8 +136,8 @@ bool LogOpener::refuses_duplicates(const TopicPartition& id) {
   parts_.host.lose(id);
   const Error error{
       ErrorCode::kKafkaStorageError,
-      fmt::format("Duplicate log directories for {}: {}. Remove the outdated one, which is usually on the "
-                  "disk that failed",
+      fmt::format("Duplicate log directories for {}: {}. Each may have acknowledged records. Move the one "
+                  "that you do not want out of log.dirs",
                   partition_directory_name(name_of(id).first, id.partition), fmt::join(paths, " and "))};
   for (const size_t root : roots) parts_.host.fail_root(root, error);
   return true;
@@ -421,6 +426,18 @@ void LogOpener::on_root_failed(size_t root) {
 
 // ---- the end of an opening
 
+// No other replica could show that an only replica has led with another log, on a disk that is absent now. A log that was moved
+// by hand has the last leader epoch.
+bool LogOpener::is_superseded(const TopicPartition& id, const Log& log) const {
+  const PartitionRegistration& partition = *replicas_.assigned(id);
+  if (partition.replicas.size() > 1 || partition.has_leader() ||
+      partition.directory_of(p_.self).is_reserved() || assigned_root(id))
+    return false;
+  const auto last = log.leader_epochs().latest();
+  return (!last || last->epoch.value + 1 < partition.leader_epoch.value) &&
+         can_be_given_up(replicas_.image(), partition);
+}
+
 void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> log) {
   const size_t root = replicas_.table().log(id).place.root;
   const LogName name(replicas_.table().log(id).topic, id.partition);
@@ -444,6 +461,9 @@ void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> 
                            return parts_.checkpoints.find(root, kind, name) > log->log_end();
                          });
   holds_appends_ = holds_appends_ || opened.holds_appends;
+  opened.superseded = is_superseded(id, *log);
+  if (opened.superseded)
+    p_.logger.limited(io::Level::kError, "log", describe_superseded_log(name.first, id.partition, p_.self));
   opened.log = std::move(log);
   replicas_.set(id, LogState::kHosted);
   parts_.roles.add(step, id, std::move(opened));

@@ -88,6 +88,7 @@ class LogOpener {
   void create(Step& step, size_t root, const Creation& creation);
   void not_created(size_t root, const TopicPartition& id, const Error& error);
   void create_elsewhere(const TopicPartition& id);
+  bool is_superseded(const TopicPartition& id, const Log& log) const;
   void host(Step& step, const TopicPartition& id, std::unique_ptr<Log> log);
   void end_opening(const TopicPartition& id);
 

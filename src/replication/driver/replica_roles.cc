@@ -97,6 +97,7 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
   if (role.in_sync) {
     log_ends_.forget_shortfall(id);
     recreated_.erase(id);
+    superseded_.erase(id);
   }
   role.recreated = recreated_.contains(id);
   if (const auto conflict = conflicts_.find(id); conflict != conflicts_.end()) {
@@ -124,6 +125,7 @@ void ReplicaRoles::add(Step& step, const TopicPartition& id, Opened opened) {
   const std::string& topic = replicas_.table().log(id).topic;
   TopicOptions options = replicas_.options_of(topic);
   if (opened.verdict && opened.verdict->missing) recreated_.insert(id);
+  if (opened.superseded) superseded_.insert(id);
   opened.log->update_options(options.log);  // they may have changed meanwhile
   PartitionLane& lane = replicas_.lane_of(id);
   lane.lane().run([this, hold = step.hold(), &lane, identity = Partition::Identity{id, topic},
@@ -213,7 +215,9 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
 
 void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& role, const Taken& taken) {
   const HostedLog* hosted = replicas_.table().hosted(id);
-  if (taken.log_end && hosted)
+  if (hosted && superseded_.contains(id))
+    log_ends_.set(id, {.leader_epoch = role.term.epoch.value, .missing = true});
+  else if (taken.log_end && hosted)
     log_ends_.set(id, *taken.log_end);
   else
     log_ends_.forget(id);
@@ -268,6 +272,7 @@ void ReplicaRoles::forget(const TopicPartition& id) {
   conflicts_.erase(id);
   defended_.erase(id);
   recreated_.erase(id);
+  superseded_.erase(id);
   unfollow(id);
 }
 

@@ -17,6 +17,7 @@ class ReplicaRoles {
     Offset high_watermark;
     bool holds_appends = false;             // P7
     std::optional<ReplicaVerdict> verdict;  // only at a start
+    bool superseded = false;
   };
 
   explicit ReplicaRoles(LocalReplicas& replicas) : replicas_(replicas) {}
@@ -35,6 +36,8 @@ class ReplicaRoles {
   void on_conflict(const TopicPartition& id, LeaderEpoch epoch, BrokerId replica);
   // Replicas that keep committed records which their leader lacks.
   const std::set<TopicPartition>& defended() const { return defended_; }
+  // Only replicas whose log is not the one that they last led with. They stay offline, as if it were missing.
+  const std::set<TopicPartition>& superseded() const { return superseded_; }
   // True if more is left to report at once.
   bool add_to(protocol::BrokerHeartbeatRequest& heartbeat);
 
@@ -60,7 +63,7 @@ class ReplicaRoles {
   LogEndReporter log_ends_;
   std::map<TopicPartition, Conflict>
       conflicts_;  // until the metadata shows that the controller has seen them
-  std::set<TopicPartition> defended_;
+  std::set<TopicPartition> defended_, superseded_;
   std::set<TopicPartition> recreated_;  // in the place of a missing log, and not in sync since
   DelayedRemovals late_reports_{p_.lane};
   bool shutting_down_ = false;

@@ -98,6 +98,25 @@ def the_only_replica_continues_empty_after_the_operator_gives_up_its_disk(contex
     moldau(cluster, "cluster", "health", "--wait", "--max-wait", PATIENCE_S)
 
 
+@case()
+def an_only_replica_changes_to_the_log_that_was_given_up_only_on_request(context):
+    cluster = new_cluster(context, 1)
+    broker, disk = cluster.brokers[1], context.folder / "disk"
+    broker.properties |= {"log.dirs": str(disk), "metadata.log.dir": str(broker.data)}
+    create(cluster.start(), "orders", [1])
+    first = write_many(broker, "orders")
+    broker.stop()
+    unmount(disk)
+    broker.start()
+    expect_empty_after(expect_offline(cluster, "orders"), cluster, "orders", 1)
+    broker.stop()
+    mount(disk)
+    broker.start()
+    moldau(cluster, *expect_offline(cluster, "orders"))
+    expect_served(cluster, "orders", [*first, write(broker, "orders", b"with the first log")])
+    moldau(cluster, "cluster", "health", "--wait", "--max-wait", PATIENCE_S)
+
+
 def all_brokers_without_their_disks(context):
     """Returns the cluster, and the records of each topic of REPLICAS."""
     cluster = new_cluster(context, 3).start()
