@@ -218,9 +218,9 @@ void LogOpener::clear_names(Step& step, const std::vector<TopicPartition>& ids) 
     std::vector<FoundLogs::Entry> others;
     for (auto [at, end] = found_.current.equal_range(name); at != end; ++at)
       if (&at->second != own_log(id, name)) others.push_back(at->second);
-    for (FoundLogs::Entry& other : others) {
+    for (const FoundLogs::Entry& other : others) {
       const std::string_view why = why_set_aside(other.log, id.topic_id);
-      set_aside(name, std::move(other), why, [id, failed, hold = clearing->hold()](bool is_free) mutable {
+      set_aside(name, other, why, [id, failed, hold = clearing->hold()](bool is_free) mutable {
         if (!is_free) failed->insert(id);
         hold.release();
       });
@@ -229,7 +229,7 @@ void LogOpener::clear_names(Step& step, const std::vector<TopicPartition>& ids) 
 }
 
 // A directory that has failed is left alone, and no longer counts.
-void LogOpener::set_aside(const LogName& name, FoundLogs::Entry entry, std::string_view why,
+void LogOpener::set_aside(const LogName& name, const FoundLogs::Entry& entry, std::string_view why,
                           LogRemover::Renamed done) {
   replicas_.use_name(name);
   parts_.remover.dispose(replicas_.image(), entry.root, entry.log, why,

@@ -81,7 +81,8 @@ class LogOpener {
   LogOpen how_to_open(const std::string& topic);
   void keep_missing(const TopicPartition& id, HostedLog where);
   void clear_names(Step& step, const std::vector<TopicPartition>& ids);
-  void set_aside(const LogName& name, FoundLogs::Entry entry, std::string_view why, LogRemover::Renamed done);
+  void set_aside(const LogName& name, const FoundLogs::Entry& entry, std::string_view why,
+                 LogRemover::Renamed done);
   void promote(Step& step, const TopicPartition& id);
   void load(Step& step, const TopicPartition& id, FoundLogs::Entry entry, bool partial_copy);
   void create_all(Step& step, size_t root, std::vector<Creation> creations);

@@ -123,13 +123,13 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
 
 void ReplicaRoles::add(Step& step, const TopicPartition& id, Opened opened) {
   const std::string& topic = replicas_.table().log(id).topic;
-  TopicOptions options = replicas_.options_of(topic);
+  const TopicOptions options = replicas_.options_of(topic);
   if (opened.verdict && opened.verdict->missing) recreated_.insert(id);
   if (opened.superseded) superseded_.insert(id);
   opened.log->update_options(options.log);  // they may have changed meanwhile
   PartitionLane& lane = replicas_.lane_of(id);
-  lane.lane().run([this, hold = step.hold(), &lane, identity = Partition::Identity{id, topic},
-                   options = std::move(options), opened = std::move(opened), role = role_of(id)]() mutable {
+  lane.lane().run([this, hold = step.hold(), &lane, identity = Partition::Identity{id, topic}, options,
+                   opened = std::move(opened), role = role_of(id)]() mutable {
     const auto partition =
         std::make_shared<Partition>(lane.host(), std::move(identity), options, std::move(opened.log));
     lane.add(partition);
@@ -145,14 +145,14 @@ void ReplicaRoles::update(Step& step, const TopicPartition& id, bool options_cha
   if (options_changed) options = replicas_.options_of(hosted.topic);
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
   lane.lane().run([this, hold = hold_unless_stalled(step, hosted.lane), id, &lane, role = role_of(id),
-                   options = std::move(options)]() mutable {
+                   options]() mutable {
     const auto partition = lane.find(id);
     if (!partition) return p_.lane.run([hold = std::move(hold)]() mutable { hold.release(); });
-    partition->when_back([this, hold = std::move(hold), &lane, partition, role = std::move(role),
-                          options = std::move(options)]() mutable {
-      if (options) partition->set_options(*options);
-      take_role(std::move(hold), lane, partition, std::move(role), partition->high_watermark());
-    });
+    partition->when_back(
+        [this, hold = std::move(hold), &lane, partition, role = std::move(role), options]() mutable {
+          if (options) partition->set_options(*options);
+          take_role(std::move(hold), lane, partition, std::move(role), partition->high_watermark());
+        });
   });
 }
 

@@ -35,7 +35,8 @@ class Search {
  public:
   explicit Search(const SearchBounds& bounds)
       : bounds_(bounds),
-        controller_(bounds.replicas, bounds.k, bounds.first_slack, bounds.settles_conflicts) {}
+        controller_(bounds.replicas, bounds.k, static_cast<int8_t>(bounds.first_slack),
+                    bounds.settles_conflicts) {}
 
   SearchResult run() && {
     SearchState first;

@@ -19,7 +19,7 @@ namespace moldau::sim {
 struct SearchBounds {
   int replicas = 3;
   int k = 2;  // 0: an ordinary topic with min.insync.replicas=2
-  int8_t first_slack = 0;
+  int first_slack = 0;
   int records = 1;  // appended in all
   int changes = 3;  // of the partition, by the controller
   int fencings = 1;

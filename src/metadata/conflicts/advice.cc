@@ -1,0 +1,36 @@
+#include "metadata/conflicts/advice.h"
+
+#include <fmt/format.h>
+
+namespace moldau {
+
+std::string unclean_election_command(std::string_view topic, PartitionId index) {
+  return fmt::format("moldau elect unclean {} --partition {}", topic, index.value);
+}
+
+std::string describe_conflict(std::string_view topic, PartitionId index,
+                              const PartitionRegistration& partition) {
+  return fmt::format(
+      "{}-{}: broker {} keeps committed records that the leader, broker {}, lacks, and stays out of the ISR. "
+      "To give them up, run `{}`; the broker then sets them aside",
+      topic, index.value, fmt::join(partition.in_conflict.raw(), " and "), partition.leader.value,
+      unclean_election_command(topic, index));
+}
+
+std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker) {
+  return fmt::format(
+      "{}-{} is offline: broker {} has started without its log. Mount or restore the log directory, "
+      "and restart the broker. A log that was created while a disk was not mounted lies under its "
+      "mount point. To give the log up, run `{}`",
+      topic, index.value, broker.value, unclean_election_command(topic, index));
+}
+
+std::string describe_superseded_log(std::string_view topic, PartitionId index, BrokerId broker) {
+  return fmt::format(
+      "{}-{} is offline: broker {} has a log, but has led with another one since, in a log directory "
+      "that it lacks now. Restart the broker with that directory. To give the later log up and "
+      "continue with this one, run `{}`",
+      topic, index.value, broker.value, unclean_election_command(topic, index));
+}
+
+}  // namespace moldau
