@@ -6,7 +6,7 @@
 #include "protocol/messages/produce.h"
 #include "record/batch_builder.h"
 #include "sim/clients/topic_requests.h"
-#include "sim/whole/cluster_admin.h"
+#include "sim/cluster/cluster_admin.h"
 
 namespace moldau::sim {
 

@@ -5,7 +5,7 @@
 #include <array>
 
 #include "sim/clients/routing_client.h"
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "sim/clients/cluster_producer.h"
+#include "sim/cluster/cluster_admin.h"
 #include "sim/power/log_churn.h"
 #include "sim/power/return_check.h"
-#include "sim/whole/cluster_admin.h"
 
 namespace moldau::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <vector>
 
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 

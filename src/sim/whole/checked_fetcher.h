@@ -9,8 +9,8 @@
 
 #include "protocol/messages/fetch.h"
 #include "sim/clients/cluster_client.h"
+#include "sim/cluster/cluster_world.h"
 #include "sim/invariants/fetch_checker.h"
-#include "sim/whole/cluster_world.h"
 
 namespace moldau::sim {
 

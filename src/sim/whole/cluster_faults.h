@@ -1,7 +1,7 @@
 // ClusterFaults: what goes wrong in a simulated cluster, drawn from the stream of faults; each kind is counted.
 #pragma once
 #include "protocol/api_info.h"
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 

@@ -7,11 +7,11 @@
 
 #include "protocol/messages/create_topics.h"
 #include "sim/clients/record_workload.h"
+#include "sim/cluster/cluster_admin.h"
 #include "sim/compaction/compaction_workload.h"
 #include "sim/groups/steady_group.h"
 #include "sim/history/history_checker.h"
 #include "sim/whole/checked_fetcher.h"
-#include "sim/whole/cluster_admin.h"
 #include "sim/whole/cluster_faults.h"
 #include "sim/whole/cluster_workloads.h"
 #include "sim/whole/stalled_disks.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
-#include "sim/whole/cluster_admin.h"
+#include "sim/cluster/cluster_admin.h"
 #include "sim/whole/cluster_faults.h"
 
 namespace moldau::sim {

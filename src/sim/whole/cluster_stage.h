@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sim/clients/cluster_producer.h"
-#include "sim/whole/cluster_operator.h"
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_operator.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "sim/clients/workload.h"
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 

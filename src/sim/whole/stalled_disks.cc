@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "raft/driver/raft_driver.h"
-#include "sim/whole/cluster_admin.h"
-#include "sim/whole/cluster_operator.h"
+#include "sim/cluster/cluster_admin.h"
+#include "sim/cluster/cluster_operator.h"
 
 namespace moldau::sim {
 namespace {

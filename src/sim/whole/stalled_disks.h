@@ -1,6 +1,6 @@
 // Stalled data disks in a simulated cluster, and the invariant "isolation": heartbeats and metadata commits go on meanwhile.
 #pragma once
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 

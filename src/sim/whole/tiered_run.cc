@@ -6,13 +6,13 @@
 
 #include <sstream>
 
+#include "sim/cluster/cluster_admin.h"
+#include "sim/cluster/cluster_world.h"
 #include "sim/shares/share_workload.h"
 #include "sim/tiered/expiring_topics.h"
 #include "sim/tiered/history_reader.h"
 #include "sim/tiered/restore_check.h"
 #include "sim/tiered/store_faults.h"
-#include "sim/whole/cluster_admin.h"
-#include "sim/whole/cluster_world.h"
 
 namespace moldau::sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/whole/cluster_plan.h"
+#include "sim/cluster/cluster_plan.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 #include <fmt/format.h>
 

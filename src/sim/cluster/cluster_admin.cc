@@ -1,4 +1,4 @@
-#include "sim/whole/cluster_admin.h"
+#include "sim/cluster/cluster_admin.h"
 
 #include <algorithm>
 #include <cmath>

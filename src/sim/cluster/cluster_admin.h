@@ -3,7 +3,7 @@
 // Owner: one lane of a client node.
 #pragma once
 #include "sim/clients/cluster_client.h"
-#include "sim/whole/cluster_plan.h"
+#include "sim/cluster/cluster_plan.h"
 
 namespace moldau::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/whole/cluster_operator.h"
+#include "sim/cluster/cluster_operator.h"
 
 #include <algorithm>
 

@@ -5,11 +5,11 @@
 #include <map>
 #include <set>
 
+#include "sim/cluster/cluster_plan.h"
 #include "sim/cluster/node_process.h"
 #include "sim/invariants/cluster_invariants.h"
 #include "sim/invariants/seed_hooks.h"
 #include "sim/sim_world.h"
-#include "sim/whole/cluster_plan.h"
 
 namespace moldau::sim {
 

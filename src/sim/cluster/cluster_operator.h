@@ -9,7 +9,7 @@
 
 #include "base/error_code.h"
 #include "sim/clients/kafka_connection.h"
-#include "sim/whole/cluster_world.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
 
