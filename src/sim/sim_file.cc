@@ -99,7 +99,7 @@ IoStatus SimFile::sync() {
 }
 
 bool SimFile::cached(int64_t, int64_t) const {
-  return session_->disk &&
+  return session_->disk && !node_->evicted &&
          !session_->disk->cold_prng_.chance(static_cast<uint64_t>(session_->disk->options_.cold_percent));
 }
 

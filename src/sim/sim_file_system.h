@@ -83,6 +83,12 @@ class SimFileSystem final : public io::FileSystem {
   // Damage on the platter, whatever was synced. The file must exist and be that long.
   void flip_bit(const std::string& path, int64_t position, int bit = 0);
   void zero(const std::string& path, int64_t position, int64_t length);
+  // What another program does. These calls are durable at once, are not counted, and meet no fault.
+  void erase(const std::string& path);  // a file or a whole directory; open handles keep working
+  void overwrite(const std::string& path, PagedBytes content);  // in place; creates a missing file
+  void evict(const std::string& path);                          // from now on, the file is never cached
+  // Between two processes: mounts the directory as `copy` shows it, with the same inode numbers and times.
+  void mount(const std::string& directory, const SimFileSystem& copy);
 
   // Observation. An observer runs before each counted call takes effect; it may clone or freeze, not crash.
   int64_t calls(DiskCall call) const { return calls_[static_cast<size_t>(call)]; }
@@ -90,9 +96,12 @@ class SimFileSystem final : public io::FileSystem {
   using Observer = std::function<void(DiskCall, const std::string& path)>;
   void observe(Observer observer) { observers_.push_back(std::move(observer)); }
   int64_t power_losses() const { return power_losses_; }
+  int64_t mounts() const { return power_losses_ + remounts_; }
   int64_t used_bytes() const { return *used_bytes_; }
   // A file's bytes as processes see them, for checks. Not counted; null: there is no such file.
   const PagedBytes* content(const std::string& path) const;
+  // The paths of all files in the directory and its subdirectories, sorted by directory and name. Not counted.
+  std::vector<std::string> files_below(const std::string& directory) const;
   // One line a file or directory, sorted: "/t-0/00.log 512" or "/t-0/". Not counted.
   std::string tree() const;
   // Of all names and contents.

@@ -40,6 +40,7 @@ class SimInode {
   void set_linked(bool linked) { linked_ = linked, settle(); }
   void add_handles(int n);
   WallMs modified_ms = 0;
+  bool evicted = false;  // File::cached() is false
 
   // A directory's names, as processes see them and as they are durable.
   Entries entries;

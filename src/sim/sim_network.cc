@@ -19,7 +19,7 @@ int SimNetwork::add_host(std::string name) {
 }
 
 int SimNetwork::host(std::string_view name) const {
-  for (size_t i = 0; i < hosts_.size(); ++i) {
+  for (size_t i = hosts_.size(); i-- > 0;) {
     if (hosts_[i].name == name) return static_cast<int>(i);
   }
   return -1;

@@ -32,7 +32,7 @@ class SimNetwork {
  public:
   SimNetwork(SimScheduler& scheduler, SimTrace& trace, uint64_t seed, NetworkOptions options);
 
-  // Hosts are numbered from 0. Names are what Endpoint::host says.
+  // Hosts are numbered from 0. Names are what Endpoint::host says. A new host takes the name over from an older one.
   int add_host(std::string name);
   int host(std::string_view name) const;  // -1: nobody has that name
   const std::string& name(int host) const { return hosts_[static_cast<size_t>(host)].name; }
