@@ -16,7 +16,7 @@ HEADER = ROOT / "src/base/planted_bug.h"
 
 def bugs():
     """[(number, name, world)] as the header lists them; the world is arguments for the run, or empty."""
-    found = re.findall(r"^\s*k(\w+) = (\d+),(?:\s*// B\d+ (WORLD=.+))?", HEADER.read_text(), re.M)
+    found = re.findall(r"^\s*k(\w+) = (\d+),(?:\s*// B\d+ ((?:WORLD|WITH)=.+))?", HEADER.read_text(), re.M)
     return [(int(n), name, world) for name, n, world in found if int(n)]
 
 

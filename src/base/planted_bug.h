@@ -72,6 +72,9 @@ enum class PlantedBug : int {
   kKeepsUnsyncedTopicListed = 127,      // B127 WORLD=power
   kSkipsJournalSync = 128,              // B128 WORLD=power
   kReplaysTruncatedRecords = 129,       // B129 WORLD=power
+  kRepairTakesOneBatch = 131,           // B131 WORLD=damage
+  kHealsOnlyIsrMembers = 132,           // B132 WITH=healing
+  kWitnessExpectsNoLog = 133,           // B133 WORLD=scenario
 };
 
 #ifdef MOLDAU_PLANTED_BUGS

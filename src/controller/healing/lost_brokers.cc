@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/planted_bug.h"
 #include "controller/healing/pass.h"
 
 namespace moldau::healing {
@@ -16,6 +17,7 @@ std::vector<std::pair<size_t, TopicPartition>> by_urgency(const Pass& pass) {
     const BrokerId lost(id);
     for (const TopicPartition& which : pass.view.index.carried_by(lost)) {
       const PartitionRegistration& p = pass.partition(which);
+      if (is_planted(PlantedBug::kHealsOnlyIsrMembers) && !p.isr.contains(lost)) continue;
       if (p.replicas.contains(lost) && !p.removing_replicas.contains(lost) &&
           !p.adding_replicas.contains(lost))
         found.emplace_back(p.isr.size(), which);
