@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "log/damage/lost_markers.h"
 #include "log/log_examiner.h"
 #include "log/removed/removed_batches.h"
@@ -110,6 +111,7 @@ Result<LogRepair::Patch> LogRepair::select(const DamagedRange& range, Offset fir
     const auto frame = batch.whole() ? parse_batch_frame(batch.bytes) : std::nullopt;
     if (!frame) return refuse("it has bytes that are no batch");
     if (frame->base_offset >= patch.end) break;
+    if (is_planted(PlantedBug::kRepairTakesOneBatch) && !patch.batches.empty()) break;
     if (!stored_crc_matches(batch.bytes)) return refuse("a checksum is wrong");
     if (frame->last_offset < patch.first && patch.batches.empty()) continue;
     if (frame->base_offset < next || frame->last_offset >= range.end ||
