@@ -210,6 +210,22 @@ TEST(MetadataRepairTest, DamageBelowTheSnapshotCostsNothingDespiteCrashes) {
   }
 }
 
+// The start skips the segments below the snapshot, so only the stored ranges show this damage.
+TEST(MetadataRepairTest, RepairOfASegmentBelowTheSnapshotResumesAfterACrash) {
+  test::CountingOptions options = test::counting_options();
+  options.snapshot_every = 25;
+  options.raft.segment_bytes = 600;
+  DamagedQuorum q(1, 1, options);
+  q.flip(1, q.batches(1)[1]);
+  q.node(1).post([&] { q.process(1).raft()->parts().log.log().damage().suspect(Offset(0)); });
+  ASSERT_TRUE(q.world().run_until([&] { return !q.files(1, kDamageFile).empty(); }, 10s));
+  q.crash_all(sim::Crash::kProcessKill);
+  q.restart_missing();
+  ASSERT_TRUE(
+      q.world().run_until([&] { return q.open(1) && q.process(1).repair().damage().repaired == 1; }, 30s));
+  q.expect_healed();
+}
+
 TEST(MetadataRepairTest, RunningNodesHealFromMemory) {
   for (uint64_t seed = 0; seed < 64 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
