@@ -267,6 +267,46 @@ TEST_F(LogTest, ACommittedReadSkipsTheIndexesOfLaterTransactions) {
   }
 }
 
+TEST_F(LogTest, AnAbortDuringAColdReadIsListed) {
+  options.segment_bytes = 1 << 20;
+  options.index_interval_bytes = 1000;  // both reads end before the same index entry
+  ASSERT_TRUE(open(Offset(0), true));
+  const auto abort = [&](int64_t id) {
+    ASSERT_TRUE(append_bytes(make_marker({.producer_id = id, .commit = false}),
+                             {.origin = AppendOrigin::kCoordinator}));
+  };
+  ASSERT_TRUE(append({.producer_id = 1, .producer_epoch = 0, .sequence = 0, .transactional = true}));
+  abort(1);
+  ASSERT_TRUE(append({.producer_id = 2, .producer_epoch = 0, .sequence = 0, .transactional = true}));
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(append({}));
+  const Offset end = log->log_end();
+  ASSERT_TRUE(close());
+  ASSERT_TRUE(open(end, true));
+  disk->evict(std::string(test::kDirectory) + "/" + offset_file_name(Offset(0), kTxnIndexSuffix));
+
+  std::shared_ptr<ColdRead> completed;
+  const auto aborted_below = [&](Offset last_stable_offset) {
+    const ReadRequest request{.offset = Offset(0),
+                              .max_bytes = 500,
+                              .upper_bound = last_stable_offset,
+                              .aborted_transactions = true};
+    LogRead read = log->read(request, completed).value();
+    for (int round = 0; read.cold && round < 10; ++round) {
+      completed = read.cold;
+      completed->run();
+      read = log->read(request, completed).value();
+    }
+    std::vector<ProducerId> producers;
+    producers.reserve(read.aborted.size());
+    for (const auto& txn : read.aborted) producers.push_back(txn.producer_id);
+    return producers;
+  };
+  ASSERT_EQ(aborted_below(Offset(2)), std::vector{ProducerId(1)});
+  ASSERT_TRUE(completed);
+  abort(2);  // as if before the pool's last result has reached the lane
+  EXPECT_EQ(aborted_below(log->log_end()), (std::vector{ProducerId(1), ProducerId(2)}));
+}
+
 TEST_F(LogTest, TransactionsBoundReadersAndListAborts) {
   const auto txn = [&](int64_t id, int32_t sequence) {
     ASSERT_TRUE(

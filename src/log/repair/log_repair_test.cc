@@ -2,6 +2,7 @@
 
 #include "log/repair/segment_check.h"
 #include "log/testdata/log_fixture.h"
+#include "log/walk/segment_walk.h"
 
 namespace moldau {
 namespace {
@@ -211,6 +212,33 @@ TEST(LogRepairTest, RecoveryKeepsARaisedEpochOutOfTheHistory) {
     h.scrub();
     EXPECT_EQ(h.ranges(), h.span(batch, batch));
   }
+}
+
+TEST(LogRepairTest, RecoveryKeepsTwoRaisedEpochsAtASegmentsEndOutOfTheHistory) {
+  HarmedLog h;
+  h.flip(8, 13, 0);
+  h.flip(9, 13, 1);
+  ASSERT_TRUE(h.open());
+  EXPECT_TRUE(
+      std::ranges::equal(h.log->leader_epochs().entries(), test::recompute(h.batches).epochs.entries()));
+  h.scrub();
+  EXPECT_EQ(h.ranges(), h.span(8, 9));
+}
+
+TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
+  std::vector<uint8_t> bytes;
+  for (const int64_t offset : {0, 10, 12, 40})
+    test::append_to(bytes, test::make_batch({.base_offset = offset}));
+  const size_t batch_bytes = bytes.size() / 4;
+  bytes[batch_bytes + 7] = 26;  // the base offset was 10
+  ++bytes[(2 * batch_bytes) + 65];
+  sim::SimFileSystem disk(1);
+  ASSERT_TRUE(disk.replace("/segment", bytes));
+  SegmentWalk walk({.end = Offset(41), .compacted = true}, 0, std::ssize(bytes));
+  ASSERT_TRUE(walk.run(disk.open("/segment", io::OpenMode::kRead).value().get()));
+  ASSERT_EQ(walk.judge().ranges().size(), 1U);
+  EXPECT_EQ(walk.judge().ranges().front().first, Offset(1));
+  EXPECT_EQ(walk.judge().ranges().front().end, Offset(40));
 }
 
 TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {
