@@ -229,6 +229,26 @@ TEST(Assignment, a_directory_that_makes_room_is_gone_before_the_new_one_is_made)
   }
 }
 
+// Otherwise a crash leaves two directories of one name.
+TEST(Assignment, a_former_topics_log_is_renamed_before_another_log_directory_gets_its_name) {
+  BrokerBench b(9);
+  b.host_topic("t", 20);  // the renames run one at a time, the creations together
+  b.remove_topic("t");
+  b.add_topic("t", 20);
+  b.log_dirs.emplace_back("/other");
+  b.restart(sim::Crash::kProcessKill);
+  int created = 0;
+  b.disk().observe([&](sim::DiskCall call, const std::string& path) {
+    if (call != sim::DiskCall::kCreateDirectory || !path.starts_with("/other/t-")) return;
+    ++created;
+    const std::string former = "/data" + path.substr(path.rfind('/'));
+    EXPECT_FALSE(b.disk().after_power_loss(1, sim::Loss::kEverything)->exists(former).value()) << former;
+  });
+  b.apply();
+  EXPECT_GT(created, 0);
+  EXPECT_EQ(b.process().assignment().hosted(), 20u);
+}
+
 // ---- a full disk
 
 TEST(Assignment, a_checkpoint_that_a_full_disk_refuses_is_written_the_next_time) {

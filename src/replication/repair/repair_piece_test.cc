@@ -64,6 +64,16 @@ TEST_F(RepairPieceTest, StopsWhereTheCopyDiverges) {
   EXPECT_EQ(plan(batches({10, 11, 12}, {}, 2)).verdict, Verdict::kUnusable);
 }
 
+TEST_F(RepairPieceTest, InSyncCopyCorrectsAnEpochThatBeginsInTheDamage) {
+  epochs_.assign(LeaderEpoch(4), Offset(10));  // recovery's guess; the epoch began at offset 12
+  const std::string copy = batches({10, 11}) + batches({12}, {}, 4);
+  const RepairPiece piece = plan(copy);
+  EXPECT_EQ(piece.verdict, Verdict::kUsable);
+  EXPECT_EQ(piece.batches, copy);
+  source_.both_in_sync = false;
+  EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
+}
+
 TEST_F(RepairPieceTest, BatchesWithoutEpochMustBeCommitted) {
   copy_.high_watermark = Offset(12);
   EXPECT_EQ(plan(batches({10, 11, 12}, {}, -1)).end, Offset(12));

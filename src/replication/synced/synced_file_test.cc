@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "log/testdata/log_fixture.h"
 #include "sim/sim_file_system.h"
 
 namespace moldau {
@@ -51,6 +52,29 @@ TEST_F(SyncedFileTest, RemovalIsDurableOnFullDisk) {
   ASSERT_TRUE(store_synced_file(disk, roots, {}));
   disk.power_loss(sim::Loss::kEverything);
   EXPECT_FALSE(load_synced_file(disk, roots));
+}
+
+TEST_F(SyncedFileTest, ClaimsAReplicaBetweenTheRenamesOfItsMove) {
+  test::Lines logger;
+  const auto open_directories = [&] {
+    CrashWitness::Directories directories;
+    for (const std::string& root : roots)
+      directories.push_back(LogDirectory::open(disk, logger, {.root = root}).value());
+    return directories;
+  };
+  const Uuid topic = *content.topics.begin();
+  {
+    const auto directories = open_directories();
+    ASSERT_TRUE(directories[0]->create("t", PartitionId(3), topic, {}));
+    ASSERT_TRUE(
+        directories[1]->create("t", PartitionId(3), topic, {}, LogDirectoryKind::kFuture, Uuid{9, 1}));
+    ASSERT_TRUE(directories[0]->rename("t-3", LogDirectoryKind::kDelete, Uuid{9, 2}));
+  }
+  disk.power_loss(sim::Loss::kEverything);
+  const SyncedClaim claim = take_over_synced_file(open_directories(), {}, Uuid{9, 3}, logger);
+  ASSERT_EQ(claim.replicas.size(), 1U) << logger.text();
+  EXPECT_EQ(claim.replicas[0].topic_id, topic);
+  EXPECT_EQ(claim.replicas[0].partitions, std::vector{3});
 }
 
 }  // namespace

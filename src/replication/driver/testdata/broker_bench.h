@@ -23,9 +23,10 @@ inline constexpr BrokerId kSelf{1};
 
 class BrokerNode : public sim::Process {
  public:
-  BrokerNode(io::Runtime& runtime, const TopicOptions& options, std::vector<std::string>& failures)
+  BrokerNode(io::Runtime& runtime, const std::vector<std::string>& log_dirs, const TopicOptions& options,
+             std::vector<std::string>& failures)
       : runtime_(runtime) {
-    lane().post([this, &options, &failures] { start(options, failures); });
+    lane().post([this, &log_dirs, &options, &failures] { start(log_dirs, options, failures); });
   }
   ~BrokerNode() override { assignment_.reset(), partitions_.reset(), directories_.reset(); }
 
@@ -37,11 +38,14 @@ class BrokerNode : public sim::Process {
   std::vector<TopicPartition> reported;  // their directories, outside a change of the metadata
 
  private:
-  void start(const TopicOptions& options, std::vector<std::string>& failures) {
+  void start(const std::vector<std::string>& log_dirs, const TopicOptions& options,
+             std::vector<std::string>& failures) {
     std::vector<std::unique_ptr<LogDirectory>> roots;
-    auto opened = LogDirectory::open(runtime_.files(), runtime_.logger(), {.root = "/data"});
-    if (!opened) return failures.push_back(opened.error().message);
-    roots.push_back(std::move(*opened));
+    for (const std::string& root : log_dirs) {
+      auto opened = LogDirectory::open(runtime_.files(), runtime_.logger(), {.root = root});
+      if (!opened) return failures.push_back(opened.error().message);
+      roots.push_back(std::move(*opened));
+    }
     directories_ = std::make_unique<DataDirectories>(runtime_, std::move(roots), 2);
     std::vector<std::unique_ptr<PartitionLane>> lanes;
     for (io::Lane* each : runtime_.lanes())
@@ -85,10 +89,11 @@ class BrokerNode : public sim::Process {
 
 class BrokerBench {
  public:
-  explicit BrokerBench(uint64_t seed, int lanes = 2) : world_({.seed = seed}) {
+  explicit BrokerBench(uint64_t seed, int lanes = 2, int cold_percent = sim::kColdBySeed)
+      : world_({.seed = seed}) {
     node_ = &world_.add_node(
-        "n", [this](io::Runtime& r) { return std::make_unique<BrokerNode>(r, options, failures); },
-        {.lanes = lanes});
+        "n", [this](io::Runtime& r) { return std::make_unique<BrokerNode>(r, log_dirs, options, failures); },
+        {.lanes = lanes, .disk = {.cold_percent = cold_percent}});
     EXPECT_TRUE(replay_.replay(default_bootstrap_records()[0], {Offset(next_++), LeaderEpoch(1)}));
     change_ = replay_.take();
     wait([this] { return process().started(); });
@@ -269,6 +274,7 @@ class BrokerBench {
   }
   bool stopped_cleanly() { return disk().exists("/data/" + std::string(kCleanShutdownFile)).value_or(false); }
 
+  std::vector<std::string> log_dirs{"/data"};  // a change applies at the next restart()
   TopicOptions options;
   std::vector<std::string> failures;  // of storage: the node would have ended
 
