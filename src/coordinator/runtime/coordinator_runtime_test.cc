@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/common/deadline_queue.h"
+#include "log/state/segment_names.h"
 #include "replication/driver/testdata/broker_bench.h"
 #include "replication/driver/testdata/test_fetcher.h"
 
@@ -66,14 +67,17 @@ class CoordinatorRuntimeTest : public testing::TestWithParam<uint64_t> {
  protected:
   using Pending = std::shared_ptr<std::string>;  // empty, then the value or the name of the error
 
-  CoordinatorRuntimeTest() {
+  explicit CoordinatorRuntimeTest(uint64_t seed = GetParam(), int cold_percent = sim::kColdBySeed,
+                                  int32_t load_buffer_bytes = 100)
+      : load_buffer_bytes_(load_buffer_bytes), bench_(seed, 3, cold_percent) {
     bench_.options.rules.max_message_bytes = 500;
     make_runtime();
   }
 
   void make_runtime() {
     leases_.emplace(
-        ShardTable::Parts{runtime(), bench_.process().partitions(), test::kSelf, "leases", "", {5s, 100}},
+        ShardTable::Parts{
+            runtime(), bench_.process().partitions(), test::kSelf, "leases", "", {5s, load_buffer_bytes_}},
         [](const ShardIdentity& /*identity*/) { return std::make_unique<Leases>(); });
   }
   io::Runtime& runtime() { return bench_.node().runtime(); }
@@ -140,7 +144,8 @@ class CoordinatorRuntimeTest : public testing::TestWithParam<uint64_t> {
     return *pending;
   }
 
-  test::BrokerBench bench_{GetParam(), 3};
+  int32_t load_buffer_bytes_;
+  test::BrokerBench bench_;
   std::optional<CoordinatorRuntime<Leases>> leases_;
 };
 
@@ -287,6 +292,35 @@ TEST_P(CoordinatorRuntimeTest, ALaterOperationOrClosingCompletesAKeptRequest) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, CoordinatorRuntimeTest, testing::Values(1, 2, 3));
+
+// The whole log is in the page cache, so it is read unchecked.
+class HotTailLoadTest : public CoordinatorRuntimeTest {
+ protected:
+  HotTailLoadTest() : CoordinatorRuntimeTest(1, 0, 4096) {}
+
+  // Writes offsets 0 to 5, flips a bit in the base offset of the second batch, and loads the shard again.
+  void reload_with_flipped_offset(int bit) {
+    create(1);
+    for (const char* key : {"a", "b", "c", "d", "e", "f"}) ASSERT_EQ(result(put(key, "1")), "stored");
+    const int64_t batch_bytes = bench_.partition("leases")->log().size() / 6;
+    bench_.disk().flip_bit("/data/leases-0/" + offset_file_name(Offset(0), kLogSuffix), batch_bytes + 7, bit);
+    bench_.change_topic("leases");
+    apply();
+    settle();
+  }
+};
+
+TEST_F(HotTailLoadTest, AnOffsetRaisedBeyondTheLogEndDoesNotEndTheLoad) {
+  reload_with_flipped_offset(6);
+  EXPECT_EQ(result(get("c")), "COORDINATOR_LOAD_IN_PROGRESS");
+  EXPECT_TRUE(bench_.partition("leases")->log().damage().contains(Offset(1)));
+}
+
+TEST_F(HotTailLoadTest, AnOffsetRaisedToTheLastOneDoesNotEndTheLoad) {
+  reload_with_flipped_offset(2);
+  EXPECT_EQ(result(get("c")), "COORDINATOR_LOAD_IN_PROGRESS");
+  EXPECT_TRUE(bench_.partition("leases")->log().damage().contains(Offset(1)));
+}
 
 }  // namespace
 }  // namespace moldau
