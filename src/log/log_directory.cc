@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "log/segment.h"
+#include "log/state/checkpoint_copy.h"
 #include "log/state/segment_names.h"
 
 namespace moldau {
@@ -163,6 +164,14 @@ io::IoStatus LogDirectory::read_checkpoints() {
       checkpoints_[kind] = std::move(*offsets);
     else
       logger_.warn("log", path + " is ignored: " + offsets.error().message);
+    const auto copy = files_.read_whole(path + std::string(kCheckpointCopySuffix), int64_t{1} << 30);
+    auto corrected = correct_by_copy(*text, copy.value_or(""));
+    if (!corrected) continue;
+    checkpoints_[kind] = std::move(*corrected);
+    logger_.warn("log",
+                 path +
+                     " differs from its copy, so only offsets that the copy confirms are used. To edit the "
+                     "file by hand, delete the copy, which ends in .tmp");
   }
   return {};
 }
@@ -306,9 +315,13 @@ const OffsetCheckpoint& LogDirectory::checkpoint(CheckpointKind kind) const {
 }
 
 Status LogDirectory::write_checkpoint(CheckpointKind kind, const OffsetCheckpoint& offsets) {
-  const auto written =
-      files_.replace(path_of(std::string(file_name(kind))), as_bytes(format_offset_checkpoint(offsets)));
+  const std::string path = path_of(std::string(file_name(kind)));
+  std::string text = format_offset_checkpoint(offsets);
+  const auto written = files_.replace(path, as_bytes(text));
   if (!written) return std::unexpected(broken("write " + std::string(file_name(kind)), written.error()));
+  // A copy that is missing or torn is ignored, so it needs no sync and may fail.
+  if (const auto copy = files_.open(path + std::string(kCheckpointCopySuffix), io::OpenMode::kTruncate))
+    (void)(*copy)->write_at(0, as_bytes(format_checkpoint_copy(std::move(text))));
   return {};
 }
 

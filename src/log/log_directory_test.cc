@@ -220,6 +220,41 @@ TEST_F(DirectoryTest, CreateRenameRemove) {
   EXPECT_EQ(disk->tree(), "/data/\n/data/.lock 0\n");
 }
 
+TEST_F(DirectoryTest, NoFlippedBitChangesACheckpointedOffset) {
+  const std::string path = "/data/log-start-offset-checkpoint";
+  const OffsetCheckpoint written{{{"t", PartitionId(0)}, Offset(10)}, {{"t", PartitionId(2)}, Offset(40)}};
+  ASSERT_TRUE(open());
+  ASSERT_TRUE(directory->write_checkpoint(CheckpointKind::kLogStart, written));
+  for (const std::string& file : {path, path + ".tmp"}) {
+    for (int64_t bit = 0; bit < 8 * disk->content(file)->size(); ++bit) {
+      disk->flip_bit(file, bit / 8, static_cast<int>(bit % 8));
+      ASSERT_TRUE(open());
+      EXPECT_EQ(directory->checkpoint(CheckpointKind::kLogStart), written);
+      disk->flip_bit(file, bit / 8, static_cast<int>(bit % 8));
+    }
+  }
+}
+
+TEST_F(DirectoryTest, AnOlderCheckpointRaisesNoOffset) {
+  const OffsetCheckpoint former{{{"t", PartitionId(0)}, Offset(900)}, {{"u", PartitionId(0)}, Offset(70)}};
+  const OffsetCheckpoint written{{{"t", PartitionId(0)}, Offset(10)}};
+  ASSERT_TRUE(open());
+  ASSERT_TRUE(directory->write_checkpoint(CheckpointKind::kLogStart, written));
+  ASSERT_TRUE(disk->replace("/data/older", as_bytes(format_offset_checkpoint(former))));
+  ASSERT_TRUE(disk->rename("/data/older", "/data/log-start-offset-checkpoint"));
+  ASSERT_TRUE(open());
+  EXPECT_EQ(directory->checkpoint(CheckpointKind::kLogStart), written);
+}
+
+TEST_F(DirectoryTest, ACheckpointThatKafkaHasReplacedCounts) {
+  const OffsetCheckpoint later{{{"t", PartitionId(0)}, Offset(90)}};
+  ASSERT_TRUE(open());
+  ASSERT_TRUE(directory->write_checkpoint(CheckpointKind::kLogStart, {}));
+  ASSERT_TRUE(disk->replace("/data/log-start-offset-checkpoint", as_bytes(format_offset_checkpoint(later))));
+  ASSERT_TRUE(open());
+  EXPECT_EQ(directory->checkpoint(CheckpointKind::kLogStart), later);
+}
+
 TEST_F(DirectoryTest, CheckpointsThatAreWrongAreIgnored) {
   ASSERT_TRUE(open());
   FileCache cache(8);
