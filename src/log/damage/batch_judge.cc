@@ -69,6 +69,7 @@ void BatchJudge::decide() {
 }
 
 bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
+  constexpr int64_t kSectorBytes = 512;
   const BatchFrame& frame = batch.frame;
   if (!may_follow(frame)) return true;
   const bool after_damage = batch.position > position_;
@@ -78,8 +79,16 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
   if (waiting_.empty() && jumps && !frame.wrapper && without_jump == rules_.batch_end) return true;
   const int64_t next_position = waiting_.empty() ? end_position_ : waiting_[0].position;
   const bool before_damage = next_position > batch.end_position();
+  // A zeroed sector that ends in the base offset lowers it. Between gaps, only a successor that adjoins can rule that out.
+  const Offset successor = waiting_.empty() ? rules_.end : waiting_[0].frame.base_offset;
+  if (after_damage && batch.position % kSectorBytes > kSectorBytes - int64_t{kBatchOverhead} &&
+      successor != kBeyondAnyOffset && frame.next_offset() < successor && !(dense && before_damage))
+    return true;
   if (dense && jumps && before_damage && !after_damage) return true;
-  if (waiting_.empty()) return false;
+  if (waiting_.empty() && rules_.end != kBeyondAnyOffset)
+    return dense && after_damage && !before_damage && frame.next_offset() < rules_.end;
+  // Nothing follows the log's last batch that could expose a jump, so only the recovery point can vouch for one.
+  if (waiting_.empty()) return dense && jumps && !after_damage && frame.next_offset() != rules_.batch_end;
 
   const BatchFrame& second = waiting_[0].frame;
   const Offset third = waiting_.size() > 1 ? waiting_[1].frame.base_offset : rules_.end;
@@ -89,6 +98,7 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
            second.base_offset > frame.next_offset();
   // They overlap: this one was raised, or the second was lowered.
   if (second.base_offset < without_jump) return false;
+  if (rules_.compacted && jumps) return true;  // between gaps, both may be true
   return frame.next_offset() + (second.next_offset() - second.base_offset) != third;
 }
 

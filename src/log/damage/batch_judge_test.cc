@@ -20,6 +20,31 @@ TEST(BatchJudge, TrustsNeitherOfTwoOverlappingBatchesBetweenGaps) {
   EXPECT_EQ(judge.ranges().front().end, Offset(40));
 }
 
+TEST(BatchJudge, DoesNotBlameOnlyTheSecondOfTwoBatchesAtOneOffsetBehindAGap) {
+  BatchJudge judge({.base = Offset(0), .end = Offset(10)}, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}};
+  for (const int64_t offset : {3, 7, 7, 9}) {  // the second was 5
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  ASSERT_EQ(judge.ranges().size(), 1U);
+  EXPECT_EQ(judge.ranges().front().first, Offset(4));
+  EXPECT_EQ(judge.ranges().front().end, Offset(9));
+}
+
+TEST(BatchJudge, ALastBatchBehindDamageMustReachTheEndOfADenseSegment) {
+  BatchJudge judge({.base = Offset(0), .end = Offset(10), .compacted = false}, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}, .position = 100};
+  batch.frame.magic = kMagic2;
+  batch.frame.base_offset = batch.frame.last_offset = Offset(8);  // it was 9
+  judge.add(batch);
+  judge.finish(200);
+  ASSERT_EQ(judge.ranges().size(), 1U);
+  EXPECT_EQ(judge.ranges().front().end, Offset(10));
+}
+
 TEST(BatchJudge, RejectsABatchThatHasMovedPastADamagedNeighbour) {
   for (const int64_t damaged : {30, 25}) {
     BatchJudge judge({.base = Offset(21), .end = Offset(41)}, 0, {});
@@ -34,6 +59,20 @@ TEST(BatchJudge, RejectsABatchThatHasMovedPastADamagedNeighbour) {
     EXPECT_EQ(judge.ranges().at(0).first, Offset(22));
     EXPECT_EQ(judge.ranges().at(0).end, Offset(40));
   }
+}
+
+TEST(BatchJudge, DistrustsABaseOffsetThatAZeroedSectorHasLowered) {
+  BatchJudge judge({.base = Offset(0), .end = Offset(5001)}, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}, .position = 505};
+  judge.add_bad_bytes(0, "no batch begins there");
+  for (const int64_t offset : {4000 & 0xff, 5000}) {
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  ASSERT_EQ(judge.ranges().size(), 1U);
+  EXPECT_EQ(judge.ranges().front().end, Offset(5000));
 }
 
 }  // namespace
