@@ -322,7 +322,8 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
     if (stopped) return;
     visit(batch);
     end.valid_bytes = batch.end_position(), end.next = batch.frame.next_offset();
-    end.epoch = std::max(end.epoch, batch.frame.leader_epoch);
+    // Not the maximum: a raised epoch must not make all later segments look stale.
+    if (batch.frame.leader_epoch != kNoLeaderEpoch) end.epoch = batch.frame.leader_epoch;
   };
   const auto on_range = [&](const DamagedRange& range) {
     stopped = stopped || range.first >= durable_end;

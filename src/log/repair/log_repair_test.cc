@@ -225,6 +225,23 @@ TEST(LogRepairTest, RecoveryKeepsTwoRaisedEpochsAtASegmentsEndOutOfTheHistory) {
   EXPECT_EQ(h.ranges(), h.span(8, 9));
 }
 
+TEST(LogRepairTest, ARaisedEpochDoesNotMakeLaterSegmentsLookStale) {
+  HarmedLog h;
+  h.flip(9, 13, 0);
+  h.how.journaled_end = h.batches[25].base;
+  for (const size_t batch : {10, 20, 30}) (void)h.disk->remove(h.file(batch, kSnapshotSuffix));
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(h.log->log_end(), h.end);
+}
+
+TEST(LogRepairTest, ARaisedOffsetOfTheLastBatchDoesNotRaiseTheLogEnd) {
+  HarmedLog h;
+  h.flip(39, 5, 0);
+  h.how.after_process_crash = true;
+  ASSERT_TRUE(h.open());
+  EXPECT_LE(h.log->log_end(), h.end);
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})
