@@ -126,6 +126,7 @@ LogDamage LogDamage::parse(std::string_view text) {
     if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
   }
+  if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;
 }
 

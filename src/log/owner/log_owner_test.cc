@@ -203,6 +203,17 @@ TEST(LogOwnerDamage, ASuspectBecomesAStoredRangeAndIsReportedOnce) {
   EXPECT_FALSE(stored.contains(Offset(1)));
 }
 
+TEST(LogOwnerDamage, StaleIndexesThatACrashHasLeftAreReported) {
+  OwnerBench bench;
+  LogDamage stored;
+  stored.set_bad_indexes(Offset(0), true);
+  bench.owner->log().damage() = LogDamage::parse(stored.format());
+  int reports = 0;
+  bench.owner->on_damage([&] { ++reports; });
+  bench.runtime.finish();
+  EXPECT_EQ(reports, 1);
+}
+
 TEST(LogOwner, EveryOrderAroundATruncation) {
   using enum Request;
   EXPECT_GT(run_all_orders({kFlush, kFlush, kTask, kTruncate}), 500u);
