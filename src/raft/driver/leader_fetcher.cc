@@ -72,6 +72,7 @@ void LeaderFetcher::send(const FetchTarget& target) {
 }
 
 void LeaderFetcher::on_lost(const Error& error) {
+  duplicate_since_.reset();
   const LeaderAndEpoch leader = core_.leader();
   const Instant now = core_.now();
   if (leader.endpoint == peer_->at() && now >= next_unreachable_warning_) {
@@ -92,6 +93,18 @@ void LeaderFetcher::on_refused(ErrorCode error) {
   core_.quorum.on_fetch_lost(core_.now());
 }
 
+// The lease of a process that has ended lasts one fetch timeout.
+void LeaderFetcher::note_duplicate(bool is_refused) {
+  if (!is_refused) return duplicate_since_.reset();
+  if (!duplicate_since_) duplicate_since_ = core_.now();
+  if (core_.now() - *duplicate_since_ < 5 * core_.options.times.fetch_timeout) return;
+  core_.fault(
+      {ErrorCode::kDuplicateVoter,
+       fmt::format("another process with node.id={} and another metadata directory follows the leader at {}. "
+                   "Stop one of the two, or give it its own node.id",
+                   core_.options.node_id.value, peer_->at().text())});
+}
+
 void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchResponse& response) {
   if (response.error_code != 0 || response.responses.size() != 1 ||
       response.responses[0].partitions.size() != 1)
@@ -99,6 +112,8 @@ void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchRespon
   refused_with_ = ErrorCode::kNone;
   cluster_.on_accepted();
   const auto& partition = response.responses[0].partitions[0];
+  note_duplicate(static_cast<ErrorCode>(partition.error_code) == ErrorCode::kDuplicateVoter);
+  if (core_.ended()) return;
   const EpochLeader leader{BrokerId(partition.current_leader.leader_id),
                            LeaderEpoch(partition.current_leader.leader_epoch)};
   if (!core_.quorum.on_fetch_answer(static_cast<ErrorCode>(partition.error_code), leader,

@@ -41,6 +41,7 @@ class LeaderFetcher {
   void on_lost(const Error& error);
   void on_response(LeaderEpoch sent_in, const protocol::FetchResponse& response);
   void on_refused(ErrorCode error);
+  void note_duplicate(bool is_refused);
   void fetch_snapshot(const OffsetAndEpoch& id);
   void compare_last_committed(const protocol::FetchResponse& response);
   bool append(Bytes records);
@@ -57,6 +58,7 @@ class LeaderFetcher {
   std::optional<Unfinished> unfinished_;
   ErrorCode refused_with_ = ErrorCode::kNone;  // the last response's top-level error
   Instant next_unreachable_warning_{};
+  std::optional<Instant> duplicate_since_;  // the leader hears another process with this id
   struct Failing {
     Instant since;
     Offset log_end;

@@ -63,6 +63,8 @@ void MetadataLogServer::serve(const RequestPtr& request) {
   answer.leader = leader();
   answer.log_start = raft_.log_start();
   answer.error = is_valid(fetch) ? check_epoch(fetch.leader_epoch) : ErrorCode::kInvalidRequest;
+  if (answer.error == ErrorCode::kNone && is_second_process({fetch.follower.id, fetch.follower.directory_id}))
+    answer.error = ErrorCode::kDuplicateVoter;
   if (answer.error != ErrorCode::kNone) return answer_or_wait(request, std::move(answer));
   const FetchPosition position = raft_.check_position(fetch.from);
   count(*request, position.kind == FetchPosition::Kind::kValid);
@@ -76,6 +78,14 @@ ErrorCode MetadataLogServer::check_epoch(LeaderEpoch epoch) const {
   if (epoch != kAnyReplicaEpoch || !raft_.takes_part())
     if (const ErrorCode error = raft_.check_leader_request(epoch); error != ErrorCode::kNone) return error;
   return raft_.parts().log.available() ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+}
+
+bool MetadataLogServer::is_second_process(const ReplicaKey& follower) {
+  const RaftCore& core = raft_.parts().core;
+  if (!core.quorum.voters().contains(follower)) return false;
+  const Duration length = core.options.times.fetch_timeout;
+  leases_.renew({core.options.node_id, core.options.directory_id}, core.now(), length);
+  return !leases_.renew(follower, core.now(), length);
 }
 
 void MetadataLogServer::read(const RequestPtr& request, ports::MetadataFetched answer) {

@@ -11,6 +11,7 @@
 #include "io/runtime.h"
 #include "ports/metadata_log.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/voter_leases.h"
 
 namespace moldau {
 
@@ -41,6 +42,7 @@ class MetadataLogServer final : public RaftListener, public ports::MetadataLogPo
   void serve(const RequestPtr& request);
   void read(const RequestPtr& request, ports::MetadataFetched answer);
   ErrorCode check_epoch(LeaderEpoch epoch) const;
+  bool is_second_process(const ReplicaKey& follower);
   void answer_or_wait(const RequestPtr& request, ports::MetadataFetched answer);
   void serve_waiting();
   void answer_snapshot(io::Lane& from, const ports::SnapshotFetch& fetch, SnapshotDone done);
@@ -53,6 +55,7 @@ class MetadataLogServer final : public RaftListener, public ports::MetadataLogPo
   io::Lane& lane_;
   RaftDriver& raft_;
   std::list<RequestPtr> waiting_;
+  VoterLeases leases_;
   io::Lifetime lifetime_;
 };
 

@@ -121,6 +121,28 @@ TEST(MetadataLogServerTest, records_come_with_the_high_watermark_and_the_leader)
   EXPECT_EQ(log.texts(answer.records), log.process().list());
 }
 
+TEST(MetadataLogServerTest, a_second_process_with_the_id_of_a_voter_is_refused) {
+  CountingOptions options = test::counting_options();
+  options.raft.directory_id = Uuid{1, 1};
+  ServedLog log(options);
+  ASSERT_TRUE(log.start(1));
+  ports::MetadataFetch fetch = from_beginning();
+  fetch.follower.id = BrokerId(1);
+  fetch.follower.directory_id = Uuid{2, 2};
+  EXPECT_EQ(log.fetch(fetch).error, ErrorCode::kDuplicateVoter);
+  fetch.follower.id = BrokerId(9);
+  EXPECT_EQ(log.fetch(fetch).error, ErrorCode::kNone);
+}
+
+TEST(MetadataLogServerTest, a_voter_keeps_its_id_until_it_falls_silent) {
+  const ReplicaKey first{BrokerId(2), Uuid{1, 1}}, second{BrokerId(2), Uuid{2, 2}};
+  VoterLeases leases;
+  EXPECT_TRUE(leases.renew(first, Instant(0s), 2s));
+  EXPECT_FALSE(leases.renew(second, Instant(1s), 2s));
+  EXPECT_TRUE(leases.renew(second, Instant(2s), 2s));
+  EXPECT_FALSE(leases.renew(first, Instant(3s), 2s));
+}
+
 TEST(MetadataLogServerTest, another_epoch_is_refused) {
   ServedLog log(test::counting_options());
   ASSERT_TRUE(log.start(40));
