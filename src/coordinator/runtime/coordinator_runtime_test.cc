@@ -67,17 +67,15 @@ class CoordinatorRuntimeTest : public testing::TestWithParam<uint64_t> {
  protected:
   using Pending = std::shared_ptr<std::string>;  // empty, then the value or the name of the error
 
-  explicit CoordinatorRuntimeTest(uint64_t seed = GetParam(), int cold_percent = sim::kColdBySeed,
-                                  int32_t load_buffer_bytes = 100)
-      : load_buffer_bytes_(load_buffer_bytes), bench_(seed, 3, cold_percent) {
+  explicit CoordinatorRuntimeTest(uint64_t seed = GetParam(), int cold_percent = sim::kColdBySeed)
+      : bench_(seed, 3, cold_percent) {
     bench_.options.rules.max_message_bytes = 500;
     make_runtime();
   }
 
   void make_runtime() {
     leases_.emplace(
-        ShardTable::Parts{
-            runtime(), bench_.process().partitions(), test::kSelf, "leases", "", {5s, load_buffer_bytes_}},
+        ShardTable::Parts{runtime(), bench_.process().partitions(), test::kSelf, "leases", "", {5s, 100}},
         [](const ShardIdentity& /*identity*/) { return std::make_unique<Leases>(); });
   }
   io::Runtime& runtime() { return bench_.node().runtime(); }
@@ -144,7 +142,6 @@ class CoordinatorRuntimeTest : public testing::TestWithParam<uint64_t> {
     return *pending;
   }
 
-  int32_t load_buffer_bytes_;
   test::BrokerBench bench_;
   std::optional<CoordinatorRuntime<Leases>> leases_;
 };
@@ -296,7 +293,7 @@ INSTANTIATE_TEST_SUITE_P(Seeds, CoordinatorRuntimeTest, testing::Values(1, 2, 3)
 // The whole log is in the page cache, so it is read unchecked.
 class HotTailLoadTest : public CoordinatorRuntimeTest {
  protected:
-  HotTailLoadTest() : CoordinatorRuntimeTest(1, 0, 4096) {}
+  HotTailLoadTest() : CoordinatorRuntimeTest(1, 0) {}
 
   // Writes offsets 0 to 5, flips a bit in the base offset of the second batch, and loads the shard again.
   void reload_with_flipped_offset(int bit) {

@@ -13,6 +13,7 @@ namespace moldau {
 namespace {
 
 constexpr Duration kRetryBackoff = std::chrono::milliseconds(500);
+constexpr int32_t kLookAheadBytes = 256 << 20;  // two of the largest batches
 
 // The entry of log.dirs that holds the log.
 std::string_view root_directory(const Log& log) {
@@ -44,7 +45,7 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
     return partition_->when_resumed([self = shared_from_this()] { self->read_next(nullptr); });
   ReadRequest request;
   request.offset = next_;
-  request.max_bytes = buffer_bytes_;
+  request.max_bytes = looks_ahead_ ? std::max(buffer_bytes_, kLookAheadBytes) : buffer_bytes_;
   request.min_one_message = true;
   request.upper_bound = end_;
   auto read = partition_->log().read(request, completed);
@@ -62,7 +63,7 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
       lane_, [self, range = std::move(read->range)] { return self->replay(range); },
       [self, from = request.offset](const Status& replayed) {
         if (!replayed) return self->finish(replayed);
-        if (self->next_ != from) return self->read_next(nullptr);
+        if (self->next_ != from || self->looks_ahead_) return self->read_next(nullptr);
         if (self->partition_->has_log()) self->partition_->log().damage().suspect(from);
         self->retry_later(
             {ErrorCode::kCorruptMessage,
@@ -91,6 +92,7 @@ Status ShardLoad::replay(const io::FileRange& range) {
     filled += *got;
   }
   const Offset before = next_;
+  const bool has_looked_ahead = std::exchange(looks_ahead_, false);
   BatchWalk walk(Bytes(reinterpret_cast<const uint8_t*>(buffer_.data()), filled));
   for (NextBatch batch = walk.next(); batch.whole(); batch = walk.next()) {
     // The checksum omits the offset, and the hot tail is read unchecked. A read without progress has the segment checked.
@@ -98,6 +100,8 @@ Status ShardLoad::replay(const io::FileRange& range) {
       const NextBatch following = BatchWalk(walk).next();
       if (batch.last_offset() < next_ || batch.header().base_offset() >= end_) break;
       if (following.whole() ? following.last_offset() <= batch.last_offset() : next_ != before) break;
+      looks_ahead_ = !following.whole() && !has_looked_ahead;
+      if (looks_ahead_) break;
     }
     if (batch.last_offset() >= before) TRY(replay_batch(batch));
     next_ = batch.last_offset() + int64_t{1};

@@ -43,7 +43,8 @@ class ShardLoad : public std::enable_shared_from_this<ShardLoad> {
   std::string buffer_;
   Offset next_;
   Offset end_;
-  int64_t skipped_ = 0;  // records that the shard could not decode
+  bool looks_ahead_ = false;  // the next batch follows a gap, and only its successor can confirm its offset
+  int64_t skipped_ = 0;       // records that the shard could not decode
 };
 
 }  // namespace moldau
