@@ -27,6 +27,17 @@ def note_group(s, label, topic_id, producer):
     s.call(f"after {label}", "ConsumerGroupHeartbeat", 1, groups.joining("g", "m", ["in"]))
 
 
+def note_heartbeat(s, label, body):
+    s.call(label, "StreamsGroupHeartbeat", 0, body)
+
+
+def note_without_repeated_tasks(s, label, body):
+    """Moldau repeats the assignment with a new member epoch (docs/reference/differences.md)."""
+    answer = s.connection.call("StreamsGroupHeartbeat", 0, body)
+    assert answer["active_tasks"] in (None, body["active_tasks"]) and answer["standby_tasks"] in (None, body["standby_tasks"]), answer
+    s.note(f"{label} (StreamsGroupHeartbeat v0)", answer | dict.fromkeys(("active_tasks", "standby_tasks", "warmup_tasks")))
+
+
 @scenario(properties=PROPERTIES)
 def streams_group_reconciles(s):
     topic_id = s.topic("in", 2)
@@ -53,7 +64,7 @@ def streams_group_reconciles(s):
             ("c leaves", beat("g", "c", -1)),
             ("another topology", join("g", "d", subtopology(["in"]))),
             ("d starts afresh", join("g", "d", counting))):
-        s.call(label, "StreamsGroupHeartbeat", 0, body)
+        (note_without_repeated_tasks if label in ("a has revoked", "a missed that response") else note_heartbeat)(s, label, body)
         note_group(s, label, topic_id, producer)
     s.call("with a member", "JoinGroup", 3, groups.join("g"))
     s.call("with a member", "DeleteGroups", 2, {"groups_names": ["g"]})

@@ -137,8 +137,8 @@ Result<HeartbeatOutcome> plan_heartbeat(StreamsDraft& draft, StreamsCluster& clu
                   .task_offset_interval_ms = settings.task_offset_interval_ms,
                   .acceptable_recovery_lag = settings.acceptable_recovery_lag,
                   .endpoint_information_epoch = group.endpoints_epoch()};
-  // A member that reports other tasks may have missed a response. Its tasks would not run until the next rebalance.
-  if (has_new_tasks || request.member_epoch == kJoinEpoch ||
+  // A member that reports another epoch or other tasks may have missed a response. It would keep an outdated assignment.
+  if (has_new_tasks || request.member_epoch != member.current->epoch || request.member_epoch == kJoinEpoch ||
       (owned && !same_roles(*owned, member.current->assigned)))
     set_tasks(out.response, member.current->assigned, out.arena);
   if (request.endpoint_information_epoch != group.endpoints_epoch())

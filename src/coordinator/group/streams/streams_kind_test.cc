@@ -25,6 +25,18 @@ TEST(StreamsGroups, ATaskMovesOnlyAfterItsRevocation) {
   EXPECT_EQ(bench.log.size(), records) << "a stable group writes nothing";
 }
 
+TEST(StreamsGroups, AMemberThatMissedTheLossOfTasksItHadNotStartedHearsOfItAgain) {
+  StreamsBench bench;
+  StreamThread a{"a", "p"}, b{"b", "q"};
+  EXPECT_EQ(bench.beat(a), "0 1 2 3");
+  a.tasks.erase(std::next(a.tasks.begin(), 2), a.tasks.end());
+  bench.beat(b);
+  for (int attempt = 0; attempt < 3; ++attempt) ASSERT_EQ(bench.send(a.request()), ErrorCode::kNone);
+  EXPECT_EQ(bench.beat(b), "2 3");
+  ASSERT_EQ(bench.send(a.request()), ErrorCode::kNone);
+  EXPECT_TRUE(bench.last.response.active_tasks);
+}
+
 TEST(StreamsGroups, CopiesChangeTheirRoleInPlace) {
   StreamsBench bench(without_delays(1), 2);
   StreamThread a{"a", "p"}, b{"b", "q"};
