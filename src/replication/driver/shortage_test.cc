@@ -80,6 +80,7 @@ TEST(FullDisk, delete_records_frees_it) {
     BrokerBench b(3);
     fill_the_disk(b, segment_bytes);
     EXPECT_EQ(b.delete_records("t", Offset(-1)).error, ErrorCode::kNone) << segment_bytes;
+    b.world().run_for(100ms);
     EXPECT_EQ(b.produce("t"), ErrorCode::kNone) << segment_bytes;
   }
 }

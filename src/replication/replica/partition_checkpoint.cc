@@ -24,11 +24,10 @@ void PartitionCheckpoint::request_checkpoint(io::Task done) {
 }
 
 void PartitionCheckpoint::on_checkpoint(const Offsets& offsets, bool written) {
-  if (!written) {
-    // The deleted records themselves may be what fills the disk.
-    if (owner_.available() && log().log_start() > log_start_) maintenance_.retain_unflushed();
-    return;
-  }
+  // The deleted records themselves may be what fills the disk.
+  if ((!written || owner_.lacks_disk_space()) && owner_.available() && log().log_start() > log_start_)
+    maintenance_.retain_unflushed();
+  if (!written) return;
   written_ = std::max(written_, offsets.request);
   log_start_ = offsets.log_start;
   deletions_.release();
