@@ -56,6 +56,7 @@ auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbea
   sessions.touch(id, BrokerEpoch(request.broker_epoch), term.now());
   sessions.heard_offset(id, Offset(request.current_metadata_offset));
   term.report_log_ends(request);
+  term.compare_clocks(request, plan->response);
   term.healer().note_disks(request);
   sessions.set_disks(id, request.disks);
   if (plan->more) {

@@ -177,6 +177,17 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
   if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();
 }
 
+void ControllerTerm::compare_clocks(const protocol::BrokerHeartbeatRequest& heartbeat,
+                                    protocol::BrokerHeartbeatResponse& response) {
+  if (heartbeat.clock_ms < 0) return;
+  const BrokerId broker(heartbeat.broker_id);
+  clocks_.note(raft_.leader().leader, now(), wall_ms());
+  clocks_.note(broker, now(), heartbeat.clock_ms);
+  const ReportedClocks::Range others = clocks_.besides(broker, now(), replay_.image().brokers().size() > 1);
+  response.earliest_clock_ms = others.earliest;
+  response.latest_clock_ms = others.latest;
+}
+
 void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId partition,
                                            const PartitionRegistration* before,
                                            const PartitionRegistration& after) {

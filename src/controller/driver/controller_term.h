@@ -11,6 +11,7 @@
 #include "controller/driver/change_summary.h"
 #include "controller/driver/healer.h"
 #include "controller/driver/periodic_work.h"
+#include "controller/liveness/reported_clocks.h"
 #include "controller/state/controller_view.h"
 #include "controller/status/controller_status.h"
 #include "controller/status/observed_state.h"
@@ -49,6 +50,9 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   LogEndReports& log_ends() { return derived_.log_ends(); }
   // Keeps the heartbeat's reports, and tries their elections after it.
   void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
+  // Keeps the broker's clock, and tells it those of the other nodes.
+  void compare_clocks(const protocol::BrokerHeartbeatRequest& heartbeat,
+                      protocol::BrokerHeartbeatResponse& response);
   Healer& healer() { return healer_; }
   RandomStream& random() { return random_; }
   AclIndex& acl_index() { return acl_index_; }
@@ -151,6 +155,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
   DamageReports damage_;
   BrokerSessions sessions_;
+  ReportedClocks clocks_{active_since_};
   RandomStream random_;
   AclIndex acl_index_;
   TokenIndex token_index_;
