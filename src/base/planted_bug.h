@@ -75,6 +75,8 @@ enum class PlantedBug : int {
   kRepairTakesOneBatch = 131,           // B131 WORLD=damage
   kHealsOnlyIsrMembers = 132,           // B132 WITH=healing
   kWitnessExpectsNoLog = 133,           // B133 WORLD=scenario
+  kObeysAnyTruncation = 134,            // B134 WORLD=victim
+  kTrustsOwnClock = 135,                // B135 WORLD=victim
 };
 
 #ifdef MOLDAU_PLANTED_BUGS

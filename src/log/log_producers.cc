@@ -38,8 +38,7 @@ io::IoResult<Offset> Log::restore_snapshot(Offset up_to, WallMs now_ms) {
     }
     if (const auto entries = parse_producer_snapshot(as_bytes(content))) {
       for (const SnapshotEntry& entry : *entries) producers_.restore(entry.id, entry.state, now_ms);
-      producers_.remove_expired(now_ms, options_.producer_id_expiration_ms);
-      return offset;
+      return offset;  // the periodic check expires them, by a clock that was compared with other nodes
     } else {
       logger_.warn(
           "log", path +

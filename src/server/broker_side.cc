@@ -9,8 +9,10 @@
 #include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "metadata/healing_version.h"
+#include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
 #include "ports/configs.h"
+#include "replication/partition/clock_comparison.h"
 #include "server/coordinator_options.h"
 #include "server/topic_options.h"
 
@@ -279,12 +281,14 @@ void BrokerSide::build_lifecycle() {
                                                        [this](BrokerState state) { on_state(state); });
   lifecycle_->set_config_arguments(options_.config_arguments);
   lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
-    report_disks(heartbeat);
+    report_node(heartbeat);
     repairs_->add_to(heartbeat);
     return assignment_->roles().add_to(heartbeat);
   });
   lifecycle_->on_registered(
       [this](bool claim_refused) { assignment_->verdicts().on_registered(claim_refused); });
+  await_clock_comparison(*partitions_);
+  lifecycle_->on_heartbeat([this](const auto& response) { compare_clocks(*partitions_, response); });
   drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
   reports_ = std::make_unique<DirectoryReports>(runtime_, parts_.controller, options_.node_id,
                                                 [this] { return lifecycle_->epoch(); });
@@ -297,10 +301,13 @@ void BrokerSide::on_disk_checked(const io::DiskReserve& disk) {
     lifecycle_->restart_registration_timeout();
 }
 
-void BrokerSide::report_disks(protocol::BrokerHeartbeatRequest& heartbeat) const {
+void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const {
   const ControllerRegistration* controller =
       parts_.follower.images().current(home_).controllers().find(parts_.storage.raft->leader().leader);
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
+  // In doubt it is sent, because without a comparison the broker trusts its own clock.
+  if (!controller || has_conflicts_version(controller->features))
+    heartbeat.clock_ms = home_.clock().wall_ms();
   // A broker that cannot follow the metadata log would not learn that it has been elected.
   if (!heartbeat.want_shut_down && !options_.is_only_voter() &&
       parts_.disks.metadata_blocked_for() >= from_ms(options_.integer("broker.session.timeout.ms")))

@@ -99,7 +99,7 @@ class BrokerSide final : public ImageSubscriber {
   void on_root_failed(size_t root, const Error& error);
   void build_upkeep();
   void build_lifecycle();
-  void report_disks(protocol::BrokerHeartbeatRequest& heartbeat) const;
+  void report_node(protocol::BrokerHeartbeatRequest& heartbeat) const;
   void report_directories(const ClusterImage& image, const ClusterDelta& delta);
   void report_directory(const Uuid& topic_id, const TopicImage& topic, PartitionId partition);
   Uuid directory_id(size_t root) const;

@@ -14,6 +14,8 @@ namespace moldau {
 struct Moment {
   Instant now;
   WallMs wall_ms = 0;
+  int64_t unconfirmed_ms = 0;  // how far `wall_ms` is ahead of the other nodes' clocks
+  WallMs expiry_ms() const { return wall_ms - unconfirmed_ms; }  // stored state expires by this time
 };
 
 // One record of a coordinator's topic. Without a value it is a tombstone.

@@ -103,6 +103,14 @@ void ShardHost::unload() {
 
 // ---- operations
 
+Moment ShardHost::now() const {
+  const ComparedClock& clock = partition_->host().compared_clock;
+  const Instant at = lane_.clock().now();
+  const WallMs own = lane_.clock().wall_ms();
+  const WallMs stamp = clock.stamp_ms(at, own);
+  return {at, stamp, stamp - clock.expiry_ms(at, own)};
+}
+
 ErrorCode ShardHost::append(const ShardWrite& write) {
   const auto max_bytes = static_cast<size_t>(partition_->options().rules.max_message_bytes);
   for (std::span rest(write.records); !rest.empty();) {
@@ -121,7 +129,7 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, co
                         .producer_epoch = transaction.producer.epoch,
                         .base_sequence = transaction_ ? 0 : kNoSequence,
                         .transactional = transaction_.has_value()});
-  const WallMs timestamp = lane_.clock().wall_ms();
+  const WallMs timestamp = partition_->host().stamp_ms();
   for (const CoordinatorRecord& record : records)
     builder.add(timestamp, as_bytes(record.key), record.value_bytes());
   std::string batch = builder.build();
@@ -217,7 +225,7 @@ void ShardHost::operate_in_transaction(
 
 void ShardHost::end_transaction(const TransactionMarker& marker,
                                 std::move_only_function<void(ErrorCode)> done) {
-  std::string batch = build_marker_batch(marker, lane_.clock().wall_ms());
+  std::string batch = build_marker_batch(marker, partition_->host().stamp_ms());
   const auto end = partition_->appender().append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
                                                      kNoVerificationGuard, marker.transaction_version);
   if (!end) return done(storing_error(end.error().code));

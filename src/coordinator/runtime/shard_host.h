@@ -77,7 +77,7 @@ class ShardHost final : private ShardOperation {
     uint64_t guard = 0;  // a VerificationGuard
   };
 
-  Moment now() const override { return {lane_.clock().now(), lane_.clock().wall_ms()}; }
+  Moment now() const override;
   ErrorCode append(const ShardWrite& write) override;
   void when_committed(std::move_only_function<void(ErrorCode)> done) override;
   void when_durable(std::move_only_function<void(ErrorCode)> done) override;

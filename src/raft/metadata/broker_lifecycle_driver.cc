@@ -135,6 +135,7 @@ void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
       std::move(caller), {std::move(request), {}, {}},
       lifetime_.guard([this](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> answer) {
         if (answer) {
+          if (on_heartbeat_) on_heartbeat_(answer->message);
           broker_.on_heartbeat(now(), answer->message);
         } else {
           runtime_.logger().limited(io::Level::kWarn, kComponent,

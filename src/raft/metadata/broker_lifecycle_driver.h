@@ -35,6 +35,8 @@ class BrokerLifecycleDriver final : public RaftListener {
   void on_registered(std::function<void(bool claim_refused)> listener) {
     on_registered_ = std::move(listener);
   }
+  using OnHeartbeat = std::function<void(const protocol::BrokerHeartbeatResponse&)>;
+  void on_heartbeat(OnHeartbeat listener) { on_heartbeat_ = std::move(listener); }
   void heartbeat_soon();
   void restart_registration_timeout() { broker_.restart_registration_timeout(now()); }
   // RaftListener; add it to raft after the controller.
@@ -60,6 +62,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   OnState on_state_;
   LogEndSource log_ends_;
   std::function<void(bool)> on_registered_;
+  OnHeartbeat on_heartbeat_;
   std::string config_arguments_;  // for with_config_arguments()
   BrokerState logged_ = BrokerState::kNotRunning;
   Instant log_duplicate_at_{};

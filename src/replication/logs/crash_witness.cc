@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "log/state/segment_names.h"
 
 namespace moldau {
@@ -101,7 +102,7 @@ io::IoStatus CrashWitness::read_claim(const Directories& directories) {
     if (slot.has_failed()) return no_claim("the last process had a disk error");
     const TopicPartition id{slot.topic_id(), slot.partition()};
     const LogExtent extent = slot.extent();
-    if (extent.end == Offset(0)) continue;
+    if (extent.end == Offset(0) || is_planted(PlantedBug::kWitnessExpectsNoLog)) continue;
     expected_[id] = {extent, slot.high_watermark()};
     const auto path = paths.find(id);
     if (path == paths.end()) {

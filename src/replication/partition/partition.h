@@ -47,6 +47,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionDamage& damage() { return damage_; }
   PartitionTier& tier() { return tier_; }
 
+  const PartitionHost& host() const { return *host_; }
   const Identity& identity() const { return owner_.identity(); }
   Log& log() const { return owner_.log(); }
   io::BlockingPool& pool() const { return owner_.pool(); }  // of its log directory

@@ -155,7 +155,7 @@ std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const Appen
 ProduceRules PartitionAppender::rules_for(const AppendCall& call) const {
   ProduceRules rules = owner_.options().rules;
   rules.request_version = call.produce_version;
-  rules.now_ms = host_.lane.clock().wall_ms();
+  rules.now_ms = host_.stamp_ms();
   return rules;
 }
 
@@ -259,7 +259,7 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
   stamp_timestamps(batches, valid.timestamp_type, valid.max_timestamp);
   auto appended = log().append_as_leader(batches, {.origin = call.origin,
                                                    .leader_epoch = role_.leader()->epoch(),
-                                                   .now_ms = host_.lane.clock().wall_ms(),
+                                                   .now_ms = host_.stamp_ms(),
                                                    .guard = call.guard,
                                                    .transaction_version = call.transaction_version,
                                                    .open_files = open_files});
@@ -317,8 +317,7 @@ void PartitionAppender::expire_producers() {
   retriable_refusals_.remove_expired(host_.lane.clock().now(), ProducerRefusals::kRetryWait);
   refusals_.remove_expired(host_.lane.clock().now(), from_ms(owner_.options().log.producer_id_expiration_ms));
   if (owner_.has_log())
-    log().producers().remove_expired(host_.lane.clock().wall_ms(),
-                                     owner_.options().log.producer_id_expiration_ms);
+    log().producers().remove_expired(host_.expiry_ms(), owner_.options().log.producer_id_expiration_ms);
 }
 
 Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGuard guard,
@@ -331,7 +330,7 @@ Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGua
   if (log().pending_open()) return fail(ErrorCode::kNotEnoughReplicas, "a segment is being opened");
   const auto appended = log().append_as_leader(batch, {.origin = AppendOrigin::kCoordinator,
                                                        .leader_epoch = role_.leader()->epoch(),
-                                                       .now_ms = host_.lane.clock().wall_ms(),
+                                                       .now_ms = host_.stamp_ms(),
                                                        .guard = guard,
                                                        .transaction_version = transaction_version});
   owner_.note_append(appended);
@@ -352,7 +351,7 @@ std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms) {
 
 std::optional<ports::AppendOutcome> PartitionAppender::append_marker(const TransactionMarker& marker,
                                                                      int32_t timeout_ms, AppendLater& later) {
-  const WallMs now_ms = host_.lane.clock().wall_ms();
+  const WallMs now_ms = host_.stamp_ms();
   std::string batch = build_marker_batch(marker, now_ms);
   const AppendCall call{.batches = {reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
                         .acks = -1,

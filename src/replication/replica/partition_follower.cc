@@ -143,7 +143,7 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return done(refuse_for_space(fetched));
   const auto appended = log().append_as_follower(fetched.records, {.origin = AppendOrigin::kReplication,
                                                                    .leader_epoch = fetched.epoch,
-                                                                   .now_ms = host_.lane.clock().wall_ms(),
+                                                                   .now_ms = host_.stamp_ms(),
                                                                    .open_files = open_files});
   owner_.note_append(appended);
   if (!appended && (appended.error().code == ErrorCode::kInvalidRecord ||
@@ -245,6 +245,11 @@ void PartitionFollower::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, D
 }
 
 Truncation PartitionFollower::judge(Offset to) const {
+  if (is_planted(PlantedBug::kObeysAnyTruncation)) return Truncation::kDiscard;
+  // Damaged records are not worth defending, and their epoch may be only a guess.
+  const DamagedRange* range = log().damage().next_from(to);
+  if (to < role_.high_watermark() && range && range->first <= to && range->end >= role_.high_watermark())
+    return Truncation::kKeep;
   return judge_truncation(to, role_.high_watermark(), role_.is_current(), role_.defence().standing());
 }
 
@@ -272,7 +277,8 @@ void PartitionFollower::defend_or_truncate(LeaderEpoch epoch, Offset to, Truncat
 // The next fetch tells the leader at once. After that, an error makes the fetcher back off.
 void PartitionFollower::defend(LeaderEpoch epoch, Offset to, Truncation verdict, Done done) {
   reached<"a follower refuses to truncate committed records">();
-  if (verdict == Truncation::kRefuse || std::exchange(reported_epoch_, epoch) == epoch)
+  const bool may_be_damaged = !log().damage().suspects().empty();  // a check is under way
+  if (verdict == Truncation::kRefuse || may_be_damaged || std::exchange(reported_epoch_, epoch) == epoch)
     return done({.error = ErrorCode::kReplicaNotAvailable});
   host_.logger.error(
       "replication",

@@ -18,6 +18,7 @@
 #include "ports/traffic.h"
 #include "replication/broker_view.h"
 #include "replication/leader.h"
+#include "replication/replica/compared_clock.h"
 #include "replication/replica/delayed_removals.h"
 #include "replication/replica/replication_quota.h"
 #include "replication/waits/append_queue.h"
@@ -74,6 +75,9 @@ struct PartitionHost {
   std::atomic<bool> start_at_pending_upload{false};
 
   // ---- with other brokers
+  ComparedClock compared_clock{};
+  WallMs expiry_ms() const { return compared_clock.expiry_ms(lane.clock().now(), lane.clock().wall_ms()); }
+  WallMs stamp_ms() const { return compared_clock.stamp_ms(lane.clock().now(), lane.clock().wall_ms()); }
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
   Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
   bool shutting_down = false;                   // leaders take their partitions to slack 0

@@ -48,7 +48,7 @@ void PartitionMaintenance::retain(io::Task done) {
   }
   if (owner_.options().log.tiered && owner_.available())
     assign_leading_epochs(owner_, LeadingEpochs::kOnlyUploaded);
-  if (!owner_.available() || !log().retention_due(now_ms(), retention_bound(), uploaded(false)))
+  if (!owner_.available() || !log().retention_due(host_.expiry_ms(), retention_bound(), uploaded(false)))
     return done();
   flush_and_retain({.done = std::move(done)});
 }
@@ -69,7 +69,7 @@ void PartitionMaintenance::retain_unflushed() {
 
 void PartitionMaintenance::evict_uploaded() {
   if (owner_.options().log.uploads() && owner_.options().log.remote_copy_lag_ms != 0) end_copy_lag();
-  if (owner_.available() && log().retention_due(now_ms(), retention_bound(), uploaded(true)))
+  if (owner_.available() && log().retention_due(host_.expiry_ms(), retention_bound(), uploaded(true)))
     flush_and_retain({.evicts = true, .done = [] {}});
 }
 
@@ -89,6 +89,12 @@ Uploaded PartitionMaintenance::uploaded(bool evicts) const {
   const Offset confirmed =
       host_.remote_logs->confirmed_end(owner_.identity().id, owner_.epoch_starts(), start);
   Offset end = std::min(confirmed, owner_.uploaded_end(start).value_or(start));
+  // Only a repair can tell where an epoch begins among damaged batches, and remote reads need that.
+  const LeaderEpochs& epochs = log().leader_epochs();
+  for (const DamagedRange& range : log().damage().ranges())
+    if (epochs.epoch_for_offset(std::max(range.first - 1, log().log_start())) !=
+        epochs.epoch_for_offset(range.end))
+      end = std::min(end, std::max(start, range.segment));
   if (end == start) return {end, Offset(0)};
   for (auto segments = log().segments(); segments.size() > 1; segments.pop_back()) {
     const Offset base = segments.back().base;
@@ -118,7 +124,8 @@ void PartitionMaintenance::flush_and_retain(Retention check) {
 // One at a time, because segments must be renamed from the oldest on.
 void PartitionMaintenance::retain_once(Retention check) {
   if (!owner_.available() || retaining_) return check.done();
-  auto scan = log().prepare_retention(now_ms(), retention_bound(), check.unflushed, uploaded(check.evicts));
+  auto scan =
+      log().prepare_retention(host_.expiry_ms(), retention_bound(), check.unflushed, uploaded(check.evicts));
   if (!scan) return check.done();
   retaining_ = true;
   owner_.run_work(std::move(scan),
@@ -205,7 +212,8 @@ void PartitionMaintenance::remove_later(std::shared_ptr<SegmentRemoval> removal,
 void PartitionMaintenance::find_dirty(CandidateDone done) {
   if (!owner_.available() || uncleanable_ || log().cleaning() || !has_left_remote_tier(owner_))
     return done(std::nullopt);
-  const WallMs now = now_ms();
+  const WallMs now = host_.expiry_ms();
+  if (now == 0) return done(std::nullopt);  // the clock is not compared yet
   auto scan = log().prepare_dirty_scan(now);
   if (!scan) return done(std::nullopt);
   if (!scan->needs_disk()) return done(candidate_from(std::move(scan), now));
@@ -240,7 +248,7 @@ void PartitionMaintenance::clean(const DirtySection& section, const CleaningOpti
           clean(section, how, std::move(rate), std::move(done));
         });
   }
-  auto work = uncleanable_ ? nullptr : log().prepare_cleaning(section, how, now_ms());
+  auto work = uncleanable_ ? nullptr : log().prepare_cleaning(section, how, host_.expiry_ms());
   if (!work) return done(false);
   work->limit_removal(role_.compaction().begin_round(log()));
   owner_.begin_task();

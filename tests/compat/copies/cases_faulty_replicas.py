@@ -1,11 +1,13 @@
 """One replica's files, clock or process are faulty. The other replicas keep the acknowledged records, and consumers get them."""
 import os
 import signal
+import time
 
 from compat.copies.nodes import SMALL_FETCHES, TWO_IN_SYNC, end_throttle, filled_topic, new_cluster, throttle, try_start, wait_until_copying
 from compat.copies.records import PATIENCE_S, expect_kept, expect_served, served, write, write_many
 from compat.healing.power_loss import SYNCED, lose_power, wait_until_listed
 from compat.healing.small_logs import flip_bit
+from harness.batches import read_batches
 from harness.bodies import fetch
 from harness.cases import case
 from harness.commands import moldau
@@ -74,11 +76,12 @@ def a_damaged_end_of_one_journal_truncates_no_other_replica(context):
 
 
 @case()
-def a_clock_jump_on_a_follower_expires_no_records(context):
+def a_clock_jump_on_a_follower_or_leader_expires_no_records(context):
     cluster = new_cluster(context, 3, {"log.retention.check.interval.ms": "100", "log.initial.task.delay.ms": "0"})
     clock = ShiftedClock(cluster.brokers[2], 30 * DAY_S)
     acknowledged = filled_topic(cluster.start(), "orders", [1, 2, 3])
-    create(cluster, "probe", [2])
+    led = filled_topic(cluster, "led", [2, 1, 3])
+    create(cluster, "probe", [2], configs={"retention.ms": "1"})
 
     def high_watermark():  # retention spares a segment that reaches above it
         return cluster.brokers[2].call("Fetch", 12, fetch("orders"))["responses"][0]["partitions"][0]["high_watermark"]
@@ -87,12 +90,26 @@ def a_clock_jump_on_a_follower_expires_no_records(context):
         for _ in range(3):  # broker 2 leads the probe, so its records show that whole retention checks have seen the wrong time
             write(cluster.brokers[2], "probe", b"expires")
             wait_until(lambda: not served(cluster, "probe"), PATIENCE_S, "a retention check on broker 2")
+        wait_until(lambda: "ahead of those of all other nodes" in cluster.brokers[2].log_tail(), PATIENCE_S, "a warning about the clock")
+    expect_kept(cluster, "led", led, intact=(1, 2, 3))
 
     cluster.brokers[1].stop()
     cluster.in_sync("orders", 2)
     cluster.brokers[1].start()
     cluster.in_sync("orders", 3)
     expect_kept(cluster, "orders", acknowledged, intact=(1, 3))
+
+
+@case()
+def a_leader_whose_clock_is_behind_stamps_records_with_the_time_of_the_others(context):
+    cluster = new_cluster(context, 3)
+    clock = ShiftedClock(cluster.brokers[2], -30 * DAY_S)
+    create(cluster.start(), "orders", [2, 1, 3], configs={"message.timestamp.type": "LogAppendTime"})
+    with clock.shifted():
+        wait_until(lambda: "behind those of all other nodes" in cluster.brokers[2].log_tail(), PATIENCE_S, "a warning about the clock")
+        before_ms = time.time() * 1000
+        write(cluster.brokers[2], "orders", b"stamped")
+    assert abs(read_batches(cluster.brokers[2].log_bytes("orders"))[0]["max_time"] - before_ms) < 60_000
 
 
 @case()

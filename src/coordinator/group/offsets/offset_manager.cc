@@ -259,7 +259,7 @@ Effects OffsetManager::expire(Moment now) {
     const Group& group = *at->second;
     if (!group.expires()) continue;
     const size_t before = out.records.size();
-    const bool removed = expire_group_offsets(group, now.wall_ms, out.records) && group.is_empty();
+    const bool removed = expire_group_offsets(group, now.expiry_ms(), out.records) && group.is_empty();
     if (const size_t expired = out.records.size() - before; expired > 0 || removed)
       out.events.push_back(offsets_expired(group.id(), expired, removed));
     if (removed)

@@ -182,7 +182,7 @@ void HostedTransactions::expire_ids(ShardOperation& operation) {
   const Moment now = operation.now();
   auto expired =
       shard_.expired(expire_from_, internal_limit("transactional ids per expiry", kIdsPerExpiration),
-                     now.wall_ms, p_.intervals.id_expiration_ms);
+                     now.expiry_ms(), p_.intervals.id_expiration_ms);
   const size_t before = shard_.ids().size();
   (void)operation.append({.records = std::move(expired.tombstones), .atomic = false, .replay = true});
   expired_ += before - shard_.ids().size();

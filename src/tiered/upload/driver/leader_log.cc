@@ -50,7 +50,8 @@ LeaderSample sample_leader(Partition& partition, Offset uploaded_end) {
                                .pending_start = std::clamp(uploaded_end, log.local_start(), log.log_end()),
                                .high_watermark = partition.high_watermark(),
                                .log_end = log.log_end()},
-                      .local_bytes = log.size()};
+                      .local_bytes = log.size(),
+                      .expiry_ms = partition.host().expiry_ms()};
   LeaderView& view = sample.view;
   add_replica_progress(partition, view);
   const std::vector<Log::SegmentInfo> segments = log.segments();

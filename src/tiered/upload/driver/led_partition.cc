@@ -105,7 +105,7 @@ void LedPartition::review(const LeaderSample& sample, const SegmentTable& table)
     at_disabling_ = table;
   review_upload(sample);
   review_note(view, table);
-  review_retention(view, table);
+  review_retention(view, table, sample.expiry_ms);
 }
 
 void LedPartition::cancel_upload() {
@@ -170,13 +170,16 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
   });
 }
 
-void LedPartition::review_retention(const LeaderView& view, const SegmentTable& table) {
+void LedPartition::review_retention(const LeaderView& view, const SegmentTable& table, WallMs expiry_ms) {
   const size_t batch = internal_limit("tier: deletions in one write", size_t{100});
   LeaderView noted = view;  // a restore must not bring back deleted records
   if (view.policy.tiered) noted.agreed_start = std::min(view.agreed_start, noted_start_);
   RetentionPlan plan = at_disabling_ ? plan_disabling(view, table, *at_disabling_, batch)
-                                     : plan_retention(noted, table, context_.lane.clock().wall_ms(), batch);
-  if (plan.next_ms) wake_at(*plan.next_ms);
+                                     : plan_retention(noted, table, expiry_ms, batch);
+  if (ms_between(expiry_ms, context_.lane.clock().wall_ms()) > ComparedClock::kToleranceMs)
+    wake_within(context_.options.task_interval);  // this node's clock is in doubt
+  else if (plan.next_ms)
+    wake_at(*plan.next_ms);
   if (plan.awaits_replicas)
     wake_within(backoff(polls_++));
   else

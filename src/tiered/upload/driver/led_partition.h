@@ -39,7 +39,7 @@ class LedPartition {
   void review_upload(const LeaderSample& sample);
   void on_uploaded(const Status& status);
   void review_note(const LeaderView& view, const SegmentTable& table);
-  void review_retention(const LeaderView& view, const SegmentTable& table);
+  void review_retention(const LeaderView& view, const SegmentTable& table, WallMs expiry_ms);
   void skip_gap(const SegmentTable& table, const LeaderView& view, Offset end);
   void raise_log_start(Offset to, std::string_view cause);
   ports::TierPartitionStatus status_of(const LeaderSample& sample) const;
