@@ -96,6 +96,21 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
   }
 }
 
+TEST(Durability, a_last_batch_with_an_epoch_that_never_began_counts_as_damaged) {
+  BrokerBench b(3);
+  b.host_topic("t");
+  b.produce_many("t", 4);
+  const int64_t last_batch = b.partition("t")->log().size() / 4 * 3;
+  b.add_replica("t", BrokerId(2));
+  b.change_topic("t", BrokerId(2));
+  b.disk().flip_bit("/data/t-0/00000000000000000000.log", last_batch + 13, 0);
+  b.restart(Crash::kProcessKill);
+  b.apply();
+  const Log& log = b.partition("t")->log();
+  EXPECT_EQ(log.leader_epochs().latest()->epoch, LeaderEpoch(0));
+  b.wait([&] { return log.damage().contains(Offset(3)); });
+}
+
 TEST(Durability, a_stop_before_the_first_image_keeps_the_evidence_of_a_lost_log) {
   BrokerBench b(3);
   fill_and_checkpoint(b);

@@ -16,6 +16,17 @@ constexpr size_t kMaxPreferredDirectories = 100'000;  // clients may name partit
 constexpr size_t kMaxBackgroundCreations = DataDirectories::kCreatedTogether / 2;  // the rest is for leaders
 constexpr std::string_view kNotAssigned = "is not assigned to this broker in the metadata";
 
+// The checksum omits a batch's leader epoch, and recovery has nothing to compare the last one with. An epoch that never
+// began would win every election, and no leader could match it. So the batch is checked against the epoch before it.
+void doubt_impossible_epoch(Log& log, LeaderEpoch current) {
+  const auto epochs = log.leader_epochs().entries();
+  if (epochs.empty() || epochs.back().epoch <= current || epochs.back().start < log.recovery_point()) return;
+  const Offset start = epochs.back().start;
+  const EpochEntry before = epochs.size() > 1 ? epochs[epochs.size() - 2] : EpochEntry{LeaderEpoch(0), start};
+  log.assign_epoch(before.epoch, before.start);
+  log.damage().suspect(start);
+}
+
 std::string_view why_set_aside(const FoundLog& log, const Uuid& topic_id) {
   if (!log.topic_id) return "has no topic id in partition.metadata";
   return log.topic_id == topic_id ? "is a stale copy: the metadata has this replica in another log directory"
@@ -310,8 +321,10 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
     loading_.end();
     if (log) {
       found_.erase(name, entry.root);
-      if (replicas_.assigned(id))
+      if (const PartitionRegistration* partition = replicas_.assigned(id)) {
+        if (partition->replicas.size() > 1) doubt_impossible_epoch(**log, partition->leader_epoch);
         verdicts_[id] = parts_.verdicts.judge(id, replicas_.table().log(id), {log->get(), partial_copy});
+      }
       host(*hold, id, std::move(*log));
     } else if (!replicas_.is_closing() && p_.directories.may_heal(entry.root)) {
       p_.logger.limited(io::Level::kWarn, "log", log.error().message + "; will try again");
