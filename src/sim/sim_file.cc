@@ -109,7 +109,7 @@ bool SimFile::cached(int64_t, int64_t) const {
 IoResult<std::shared_ptr<io::File>> SimFileSystem::open(const std::string& path, io::OpenMode mode) {
   if (auto verdict = enter(DiskCall::kOpen, path); !verdict)
     return std::unexpected(std::move(verdict).error());
-  auto place = place_of(path);
+  auto place = place_of(root_, path);
   if (!place) return std::unexpected(std::move(place).error());
   const auto entry = place->directory->entries.find(place->name);
   const bool creates = mode == io::OpenMode::kCreate || mode == io::OpenMode::kTruncate;
@@ -124,7 +124,7 @@ IoResult<std::shared_ptr<io::File>> SimFileSystem::open(const std::string& path,
     if (!creates) return disk_error(IoError::Kind::kNotFound, path);
     node = make_node(false);
     touch(*node);
-    change_name({node, {}, *std::move(place)});
+    names_.change({node, {}, *std::move(place)});
   }
   return std::make_shared<SimFile>(session_, std::move(node), path, mode != io::OpenMode::kRead);
 }
@@ -167,14 +167,14 @@ IoStatus SimFileSystem::create_directories(const std::string& path) {
   for (size_t end = 0; end != path.npos;) {
     end = path.find('/', end + 1);
     const std::string prefix = path.substr(0, end);
-    auto place = place_of(prefix);
+    auto place = place_of(root_, prefix);
     if (!place) {
       if (find(prefix) == root_) continue;
       return std::unexpected(std::move(place).error());
     }
     const auto entry = place->directory->entries.find(place->name);
     if (entry == place->directory->entries.end())
-      change_name({make_node(true), {}, *std::move(place)});
+      names_.change({make_node(true), {}, *std::move(place)});
     else if (!entry->second->is_directory())
       return disk_error(IoError::Kind::kExists, prefix);
   }
@@ -184,9 +184,9 @@ IoStatus SimFileSystem::create_directories(const std::string& path) {
 IoStatus SimFileSystem::rename(const std::string& from, const std::string& to) {
   auto verdict = enter(DiskCall::kRename, from);
   if (!verdict) return std::unexpected(std::move(verdict).error());
-  auto source = place_of(from);
+  auto source = place_of(root_, from);
   if (!source) return std::unexpected(std::move(source).error());
-  auto target = place_of(to);
+  auto target = place_of(root_, to);
   if (!target) return std::unexpected(std::move(target).error());
   const auto moved = source->directory->entries.find(source->name);
   if (moved == source->directory->entries.end()) return disk_error(IoError::Kind::kNotFound, from);
@@ -203,20 +203,20 @@ IoStatus SimFileSystem::rename(const std::string& from, const std::string& to) {
           IoError{IoError::Kind::kDenied, to + ": Is a directory, or " + from + " is one"});
     }
   }
-  if (*verdict == Verdict::kGo) change_name({node, *std::move(source), *std::move(target)});
+  if (*verdict == Verdict::kGo) names_.change({node, *std::move(source), *std::move(target)});
   return {};
 }
 
 IoStatus SimFileSystem::remove(const std::string& path) {
   auto verdict = enter(DiskCall::kRemove, path);
   if (!verdict) return std::unexpected(std::move(verdict).error());
-  auto place = place_of(path);
+  auto place = place_of(root_, path);
   if (!place) return std::unexpected(std::move(place).error());
   const auto entry = place->directory->entries.find(place->name);
   if (entry == place->directory->entries.end()) return disk_error(IoError::Kind::kNotFound, path);
   if (!entry->second->entries.empty())
     return std::unexpected(IoError{IoError::Kind::kExists, path + ": Directory not empty"});
-  if (*verdict == Verdict::kGo) change_name({Node(entry->second), *std::move(place), {}});
+  if (*verdict == Verdict::kGo) names_.change({Node(entry->second), *std::move(place), {}});
   return {};
 }
 
@@ -229,12 +229,12 @@ IoStatus SimFileSystem::remove_tree(const Place& at, const std::string& path) {
   }
   auto verdict = enter(DiskCall::kRemove, path);
   if (!verdict) return std::unexpected(std::move(verdict).error());
-  if (*verdict == Verdict::kGo) change_name({node, at, {}});
+  if (*verdict == Verdict::kGo) names_.change({node, at, {}});
   return {};
 }
 
 IoStatus SimFileSystem::remove_all(const std::string& path) {
-  auto place = place_of(path);
+  auto place = place_of(root_, path);
   if (!place) {
     if (place.error().kind == IoError::Kind::kNotFound) return {};
     return std::unexpected(std::move(place).error());
@@ -248,18 +248,18 @@ IoStatus SimFileSystem::sync_dir(const std::string& directory) {
   if (!verdict) return std::unexpected(std::move(verdict).error());
   const Node node = find(directory);
   if (!node || !node->is_directory()) return disk_error(IoError::Kind::kNotFound, directory);
-  if (*verdict == Verdict::kGo) commit_names(node.get());
+  if (*verdict == Verdict::kGo) names_.commit(node.get());
   return {};
 }
 
 IoResult<std::unique_ptr<io::FileLock>> SimFileSystem::lock(const std::string& path) {
   if (auto verdict = enter(DiskCall::kLock, path); !verdict)
     return std::unexpected(std::move(verdict).error());
-  auto place = place_of(path);
+  auto place = place_of(root_, path);
   if (!place) return std::unexpected(std::move(place).error());
   const auto entry = place->directory->entries.find(place->name);
   const Node node = entry != place->directory->entries.end() ? entry->second : make_node(false);
-  if (entry == place->directory->entries.end()) change_name({node, {}, *std::move(place)});
+  if (entry == place->directory->entries.end()) names_.change({node, {}, *std::move(place)});
   if (!locked_.insert(node->id()).second) {
     return std::unexpected(
         IoError{IoError::Kind::kBusy, path + " is locked by process " + std::to_string(options_.process_id)});

@@ -15,24 +15,6 @@ using io::IoError;
 using io::IoResult;
 using io::IoStatus;
 
-// Journals commit on their own from time to time; this also bounds what a never synced directory costs.
-constexpr size_t kMostPendingNames = 8192;
-
-std::vector<std::string> split(const std::string& path) {
-  std::vector<std::string> parts;
-  for (size_t at = 0; at < path.size();) {
-    const size_t slash = std::min(path.find('/', at), path.size());
-    std::string part = path.substr(at, slash - at);
-    if (part == "..") {
-      if (!parts.empty()) parts.pop_back();
-    } else if (!part.empty() && part != ".") {
-      parts.push_back(std::move(part));
-    }
-    at = slash + 1;
-  }
-  return parts;
-}
-
 }  // namespace
 
 SimFileSystem::SimFileSystem(uint64_t seed, SimDiskOptions options)
@@ -83,112 +65,6 @@ SimFileSystem::Node SimFileSystem::make_node(bool is_directory) {
   return std::make_shared<SimInode>(next_inode_++, is_directory, used_bytes_);
 }
 
-SimFileSystem::Node SimFileSystem::find(const std::string& path) const {
-  Node node = root_;
-  for (const std::string& part : split(path)) {
-    const auto entry = node->entries.find(part);
-    if (entry == node->entries.end()) return nullptr;
-    node = entry->second;
-  }
-  return node;
-}
-
-IoResult<SimFileSystem::Place> SimFileSystem::place_of(const std::string& path) const {
-  std::vector<std::string> parts = split(path);
-  if (parts.empty())
-    return std::unexpected(IoError{IoError::Kind::kDenied, path + ": is the root directory"});
-  Node directory = root_;
-  for (size_t i = 0; i + 1 < parts.size(); ++i) {
-    const auto entry = directory->entries.find(parts[i]);
-    if (entry == directory->entries.end() || !entry->second->is_directory())
-      return disk_error(IoError::Kind::kNotFound, path);
-    directory = entry->second;
-  }
-  return Place{std::move(directory), std::move(parts.back())};
-}
-
-// --- names
-// ---------------------------------------------------------------------------------------------------------
-
-void SimFileSystem::NameChange::apply(bool durable) const {
-  const auto view = [&](const Place& place) -> SimInode::Entries& {
-    return durable ? place.directory->durable_entries : place.directory->entries;
-  };
-  if (from.directory) {
-    const auto entry = view(from).find(from.name);
-    if (entry != view(from).end() && entry->second == node) view(from).erase(entry);
-    if (!durable) node->set_linked(false);
-  }
-  if (to.directory) {
-    Node& entry = view(to)[to.name];
-    if (entry && !durable) entry->set_linked(false);
-    entry = node;
-    if (!durable) entry->set_linked(true);
-  }
-}
-
-void SimFileSystem::change_name(NameChange change) {
-  change.apply(false);
-  names_.push_back(std::move(change));
-  if (names_.size() > kMostPendingNames) {
-    const auto half = names_.begin() + static_cast<ptrdiff_t>(names_.size() / 2);
-    std::for_each(names_.begin(), half, [&](const NameChange& oldest) { oldest.apply(true); });
-    names_.erase(names_.begin(), half);
-  }
-}
-
-// The changes whose home is the directory become durable, and with each the earlier ones that touched a name
-// of its.
-void SimFileSystem::commit_names(const SimInode* directory) {
-  std::set<std::pair<uint64_t, std::string>> touched;
-  std::vector<bool> commit(names_.size());
-  const auto each_place = [](const NameChange& change, auto f) {
-    for (const Place* place : {&change.from, &change.to}) {
-      if (place->directory) f(std::pair{place->directory->id(), place->name});
-    }
-  };
-  for (size_t i = names_.size(); i-- > 0;) {
-    const NameChange& change = names_[i];
-    const SimInode* home = (change.to.directory ? change.to : change.from).directory.get();
-    bool chosen = home == directory;
-    each_place(change, [&](const auto& place) { chosen = chosen || touched.contains(place); });
-    if (!chosen) continue;
-    commit[i] = true;
-    each_place(change, [&](const auto& place) { touched.insert(place); });
-  }
-  size_t kept = 0;
-  for (size_t i = 0; i < names_.size(); ++i) {
-    if (commit[i])
-      names_[i].apply(true);
-    else if (kept++ != i)
-      names_[kept - 1] = std::move(names_[i]);
-  }
-  names_.resize(kept);
-}
-
-// Half of the crashes lose or keep all names, a quarter cut the history, a quarter drop any; whatever touches
-// a name that a dropped change had touched is dropped too (D3).
-void SimFileSystem::lose_names(Loss loss) {
-  const uint64_t kind = loss == Loss::kEverything ? 0 : loss == Loss::kNothing ? 1 : crash_prng_.below(4);
-  const size_t cut = kind == 0 ? 0 : kind == 2 ? crash_prng_.below(names_.size() + 1) : names_.size();
-  std::set<std::pair<uint64_t, std::string>> dropped;
-  for (size_t i = 0; i < names_.size(); ++i) {
-    const NameChange& change = names_[i];
-    bool drop = i >= cut || (kind == 3 && crash_prng_.chance(50));
-    for (const Place* place : {&change.from, &change.to}) {
-      if (place->directory && dropped.contains({place->directory->id(), place->name})) drop = true;
-    }
-    if (!drop) {
-      change.apply(true);
-      continue;
-    }
-    for (const Place* place : {&change.from, &change.to}) {
-      if (place->directory) dropped.emplace(place->directory->id(), place->name);
-    }
-  }
-  names_.clear();
-}
-
 // --- crashes
 // -------------------------------------------------------------------------------------------------------
 
@@ -204,26 +80,14 @@ void SimFileSystem::process_kill() {
   end_session();
 }
 
-void SimFileSystem::each_node(const std::function<void(SimInode&)>& visit) const {
-  std::set<uint64_t> seen;
-  std::vector<Node> todo{root_};
-  while (!todo.empty()) {
-    const Node node = std::move(todo.back());
-    todo.pop_back();
-    if (!seen.insert(node->id()).second) continue;
-    visit(*node);
-    for (const auto& [name, child] : node->entries) todo.push_back(child);
-  }
-}
-
 void SimFileSystem::power_loss(Loss loss) {
   ++power_losses_;
   kept_.clear();
   unreported_write_backs_.clear();
   end_session();
-  lose_names(loss);
-  each_node([](SimInode& node) { node.set_linked(false); });
-  each_node([&](SimInode& node) {
+  names_.lose(loss, crash_prng_);
+  each_node(root_, [](SimInode& node) { node.set_linked(false); });
+  each_node(root_, [&](SimInode& node) {
     node.entries = node.durable_entries;
     node.restore(node.survive(loss, crash_prng_));
     node.set_linked(true);
@@ -244,10 +108,10 @@ std::unique_ptr<SimFileSystem> SimFileSystem::clone(uint64_t seed) const {
     return made;
   };
   twin->root_ = copy(root_);
-  for (const NameChange& change : names_) {
-    twin->names_.push_back({copy(change.node),
-                            {copy(change.from.directory), change.from.name},
-                            {copy(change.to.directory), change.to.name}});
+  for (const NameChange& change : names_.all()) {
+    twin->names_.all().push_back({copy(change.node),
+                                  {copy(change.from.directory), change.from.name},
+                                  {copy(change.to.directory), change.to.name}});
   }
   while (!to_link.empty()) {
     const SimInode* original = to_link.back();
@@ -316,7 +180,7 @@ std::string SimFileSystem::tree() const {
 
 uint64_t SimFileSystem::digest() const {
   uint64_t hash = fold(0, tree());
-  each_node([&](SimInode& node) {
+  each_node(root_, [&](SimInode& node) {
     std::vector<uint8_t> page(kPageBytes);
     node.content().each_page(0, [&](int64_t position) {
       const Bytes bytes = Bytes(page).first(node.content().read(position, page));

@@ -21,6 +21,7 @@
 #include "io/file_system.h"
 #include "sim/disk_fault.h"
 #include "sim/sim_inode.h"
+#include "sim/sim_names.h"
 
 namespace moldau::sim {
 
@@ -114,29 +115,15 @@ class SimFileSystem final : public io::FileSystem {
   struct Session {                  // one process's use of the disk
     SimFileSystem* disk = nullptr;  // null: the process is gone
   };
-  struct Place {
-    Node directory;
-    std::string name;
-  };
-  struct NameChange {  // not durable yet
-    Node node;
-    Place from;  // no directory: created
-    Place to;    // no directory: removed
-    void apply(bool durable) const;
-  };
+  using Place = NamePlace;
   enum class Verdict { kGo, kPretend };
 
   io::IoResult<Verdict> enter(DiskCall call, const std::string& path);
-  Node find(const std::string& path) const;
-  io::IoResult<Place> place_of(const std::string& path) const;  // kNotFound if the parent isn't there
+  Node find(const std::string& path) const { return find_node(root_, path); }
   Node make_node(bool is_directory);
   void touch(SimInode& node) const { node.modified_ms = clock_ ? clock_() : 0; }
-  void change_name(NameChange change);
-  void commit_names(const SimInode* directory);
-  void lose_names(Loss loss);
   void end_session();
   void detach_kept_memory();
-  void each_node(const std::function<void(SimInode&)>& visit) const;  // as processes see the tree
   io::IoStatus remove_tree(const Place& at, const std::string& path);
 
   SimDiskOptions options_;
@@ -146,7 +133,7 @@ class SimFileSystem final : public io::FileSystem {
   std::shared_ptr<int64_t> used_bytes_ = std::make_shared<int64_t>(0);
   uint64_t next_inode_ = 1;
   Node root_;
-  std::vector<NameChange> names_;  // pending, oldest first
+  PendingNames names_;
   std::shared_ptr<Session> session_;
   std::set<uint64_t> locked_;  // inodes
   std::vector<DiskFault> faults_;

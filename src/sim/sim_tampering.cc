@@ -28,20 +28,20 @@ void add_file_paths(const SimInode& node, const std::string& path, std::vector<s
 void SimFileSystem::erase(const std::string& path) {
   const Node node = find(path);
   if (!node) return;
-  const Place place = place_of(path).value();
-  change_name({node, place, {}});
-  commit_names(place.directory.get());
+  const Place place = place_of(root_, path).value();
+  names_.change({node, place, {}});
+  names_.commit(place.directory.get());
   unlink_tree(*node);
 }
 
 void SimFileSystem::overwrite(const std::string& path, PagedBytes content) {
   Node node = find(path);
   if (!node) {
-    const auto place = place_of(path);
+    const auto place = place_of(root_, path);
     if (!place) return;
     node = make_node(false);
-    change_name({node, {}, *place});
-    commit_names(place->directory.get());
+    names_.change({node, {}, *place});
+    names_.commit(place->directory.get());
   }
   node->restore(std::move(content));
 }
@@ -54,9 +54,9 @@ void SimFileSystem::mount(const std::string& directory, const SimFileSystem& cop
   const Node source = copy.find(directory);
   ASSERT(source && source->is_directory(), "the copy has that directory");
   erase(directory);
-  change_name({durable_copy(*source, used_bytes_), {}, place_of(directory).value()});
+  names_.change({durable_copy(*source, used_bytes_), {}, place_of(root_, directory).value()});
   // No pending change may refer to an inode whose number is now in use again.
-  for (const NameChange& change : std::exchange(names_, {})) change.apply(true);
+  for (const NameChange& change : std::exchange(names_.all(), {})) change.apply(true);
   remount();
 }
 
