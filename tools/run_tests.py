@@ -21,7 +21,7 @@ CORES = len(os.sched_getaffinity(0))
 QUICK_WORKERS = min(3 * CORES, 16)  # most cases only wait
 SLOW_WORKERS = min(2 * CORES, 6)    # many start JVMs, which need CPU and up to 3 GB a case
 PART_LIMIT_S = 5400
-SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster)|^sim_power_test/"
+SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster|(Slow)?ForcedFeature)"
 # Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
 MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
 # ASan records a stack for every allocation. For whole stacks in a report, run the failed test by hand.

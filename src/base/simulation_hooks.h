@@ -1,6 +1,6 @@
-// Two ways in which the simulator reaches into the product (docs/internals/simulation.md): it shrinks internal limits, so
-// that a small cluster splits its work as a large one does, and it counts rare paths. Outside the simulator each costs one
-// test of a null pointer.
+// The ways in which the simulator reaches into the product (docs/internals/simulation.md): it shrinks internal limits, so
+// that a small cluster splits its work as a large one does, it counts rare paths, and it learns of acquired records. Outside
+// the simulator each costs one test of a null pointer.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -17,6 +17,8 @@ class SimulationHooks {
   // From `least` to `normal`, and the same for one name throughout a run.
   virtual int64_t limit(std::string_view name, int64_t normal, int64_t least) = 0;
   virtual void reached(std::string_view path) = 0;
+  // A share partition has acquired these offsets for a member, which may never get the response.
+  virtual void acquired(int32_t /*partition*/, int64_t /*first*/, int64_t /*last*/) {}
 
   static inline SimulationHooks* installed = nullptr;  // only by the simulator, which has one thread
 };

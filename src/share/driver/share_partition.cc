@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
 #include "replication/partition/partition_lane.h"
 #include "share/driver/batch_scan.h"
 
@@ -130,6 +131,10 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
     fetch.note_busy_partition();
     return listener_.on_change(*this);
   }
+  if (SimulationHooks::installed) [[unlikely]]
+    for (const AcquiredRange& range : fetched.acquired)
+      SimulationHooks::installed->acquired(key_.partition.partition.value, range.first.value,
+                                           range.last.value);
   const LogBatch& first =
       *std::ranges::upper_bound(batches, fetched.acquired.front().first, {}, &LogBatch::end);
   const LogBatch& last = *std::ranges::upper_bound(batches, fetched.acquired.back().last, {}, &LogBatch::end);

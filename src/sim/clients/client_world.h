@@ -32,6 +32,8 @@ struct ClientWorld {
   std::function<bool(const io::Endpoint& at, Duration how_long)> was_well;
   // Whether an unclean election has lost records of the partition, which no available replica had.
   std::function<bool(const PartitionTarget&)> has_lost_records;
+  // Whether the batch is stored, and a replica has rebuilt its producer state without it.
+  std::function<bool(const PartitionTarget&, int64_t producer, int32_t last_sequence)> may_have_forgotten;
 
   ClientHistory history = {};
   int64_t next_value = 1;

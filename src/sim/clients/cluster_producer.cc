@@ -7,6 +7,7 @@
 #include "protocol/messages/init_producer_id.h"
 #include "record/batch_builder.h"
 #include "sim/clients/compression.h"
+#include "sim/invariants/allowances.h"
 
 namespace moldau::sim {
 
@@ -130,12 +131,24 @@ void ClusterProducer::on_acknowledged(int32_t operation, int64_t offset) {
     world_.end(window_.front().operation, HistoryEvent::Kind::kDelivered);
   }
   ++acknowledged_;
+  last_acknowledged_offset_ = std::max(last_acknowledged_offset_, offset);
   world_.history.push_back({.kind = HistoryEvent::Kind::kAcked,
                             .operation = operation,
                             .offset = offset,
                             .attempts = window_.front().attempts});
   window_.pop_front();
   pump();
+}
+
+bool ClusterProducer::may_be_out_of_order(const Batch& batch) {
+  const BatchHeader header(as_bytes(batch.bytes).data());
+  // A snapshot has only a producer's last batch.
+  const bool forgotten = window_.size() > 1 && world_.may_have_forgotten &&
+                         world_.may_have_forgotten(options_.target, id_.value,
+                                                   header.base_sequence() + header.last_offset_delta());
+  if (!forgotten && !world_.has_lost_records(options_.target)) return false;
+  allow(world_.rare, forgotten ? Allowance::kForgottenBatch : Allowance::kLostRecords);
+  return true;
 }
 
 void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceResponse& response) {
@@ -148,9 +161,7 @@ void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceRespon
   world_.rare.met("produce: " + std::string(error_name(error)));
   const bool out_of_order = error == ErrorCode::kOutOfOrderSequenceNumber;
   const bool follows_failure = out_of_order && batch != window_.begin();
-  // Of the batches that only the remote tier has, a restarted broker knows just the last.
-  const bool maybe_forgotten = options_.tiered && batch->attempts > 1 && window_.size() > 1;
-  if (out_of_order && !follows_failure && (maybe_forgotten || world_.has_lost_records(options_.target))) {
+  if (out_of_order && !follows_failure && may_be_out_of_order(*batch)) {
     for (const Batch& each : std::exchange(window_, {})) give_up(each);
     id_ = kNoProducerId;
     return lose();

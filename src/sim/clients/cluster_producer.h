@@ -27,7 +27,6 @@ struct ClusterProducerOptions {
   uint64_t pause_percent = 70;         // of the batches are followed by a pause
   uint64_t uncompressed_percent = 80;  // the other batches draw their codec
   int16_t version = 9;                 // of Produce, at most 12
-  bool tiered = false;
 };
 
 class ClusterProducer final : public ClusterClient {
@@ -41,6 +40,7 @@ class ClusterProducer final : public ClusterClient {
   }
   bool idle() const { return window_.empty(); }
   int64_t acknowledged() const { return acknowledged_; }
+  int64_t last_acknowledged_offset() const { return last_acknowledged_offset_; }
   const ClusterProducerOptions& options() const { return options_; }
 
  private:
@@ -64,6 +64,7 @@ class ClusterProducer final : public ClusterClient {
   bool has_used_up_id() const {
     return is_idempotent() && options_.batches_per_id > 0 && batches_of_id_ >= options_.batches_per_id;
   }
+  bool may_be_out_of_order(const Batch& batch);
   void report_forbidden(ErrorCode error);
   void give_up(const Batch& batch);  // an operation whose outcome nobody will know
 
@@ -72,6 +73,7 @@ class ClusterProducer final : public ClusterClient {
   ProducerId id_ = kNoProducerId;
   ProducerEpoch epoch_ = kNoProducerEpoch;
   int32_t next_sequence_ = 0;
+  int64_t last_acknowledged_offset_ = 0;
   int batches_of_id_ = 0;
   int64_t acknowledged_ = 0;
   bool ready_ = false;    // connected to the leader

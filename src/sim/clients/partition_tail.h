@@ -1,4 +1,4 @@
-// PartitionTail: a consumer that visits each record of one partition once, from offset 0 on.
+// PartitionTail: a consumer that visits each record of one partition once, from some offset on.
 // Owner: one lane of a client node.
 #pragma once
 #include "sim/clients/topic_requests.h"
@@ -10,7 +10,8 @@ class PartitionTail {
   using Visitor = std::function<void(const RecordView&)>;
 
   // Starts at once.
-  PartitionTail(const ClientWorld& machine, Destination partition, bool committed_only, Visitor visit);
+  PartitionTail(const ClientWorld& machine, Destination partition, bool committed_only, Visitor visit,
+                int64_t from = 0);
 
   const Destination& partition() const { return partition_; }
   int64_t position() const { return position_; }
@@ -23,7 +24,7 @@ class PartitionTail {
   const Visitor visit_;
   RoutingClient client_;
   RecordReader records_;
-  int64_t position_ = 0;
+  int64_t position_;
 };
 
 }  // namespace moldau::sim

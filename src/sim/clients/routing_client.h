@@ -56,8 +56,6 @@ class RoutingClient {
   void locate(const Destination& to, const Located& located);
   // Closes all connections, as the end of a process does.
   void disconnect();
-  // A request that failed without raising this count has reached no broker.
-  int64_t requests_written() const { return requests_written_; }
 
  private:
   template <class Request>
@@ -67,7 +65,6 @@ class RoutingClient {
     connect(
         at, timeout, [done] { done(nullptr); },
         [this, request, version, done](KafkaConnection& connection) {
-          ++requests_written_;
           connection.call(request, version, [this, attempt = std::weak_ptr(attempt_), done](auto reply) {
             if (attempt.expired()) return;
             end_attempt();
@@ -90,7 +87,6 @@ class RoutingClient {
   std::string
       silent_host_;  // the last one that timed out or refused; lookups avoid it, as those of stock clients do
   io::Timer timer_;
-  int64_t requests_written_ = 0;
 };
 
 }  // namespace moldau::sim

@@ -20,7 +20,8 @@ class Workload {
   virtual ~Workload() = default;
 
   virtual void start() = 0;
-  virtual void calm_down() {}  // the faults end, and so must its own
+  virtual void begin_faults() {}  // from now on it may crash nodes and damage them
+  virtual void calm_down() {}     // the faults end, and so must its own
   virtual std::vector<ProgressGoal> progress_goals() const = 0;
   // After all faults have healed. Waits for the final state, and reports the violations.
   virtual void finish(const RunUntil& run_until) = 0;

@@ -27,8 +27,11 @@ void ClusterAdmin::next() {
   if (plan_.byte_rate_quota > 0 && !has_quotas_) return set_quotas();
   if (plan_.heal_delay_ms > 0 && !has_healing_) return enable_healing();
   if (!has_topics()) return create(topic(next_topic_), plan_.partitions);
+  if (is_cleanup_paused_) return end_cleanup_pause();
   if (one_more_ > 0) return create("scratch" + std::to_string(scratch_), one_more_);
-  if (needs_election_ && needs_election_()) return elect(true);
+  if (waiting_)
+    if (const std::vector<PartitionName> partitions = waiting_(); !partitions.empty())
+      return elect(true, partitions);
   if (disturbing_ && world_.prng.chance(40)) return disturb();
   idle();
 }
@@ -75,6 +78,18 @@ void ClusterAdmin::enable_healing() {
                       {.name = "auto.heal.max.moves", .value = world_.prng.chance(50) ? "1" : "10"}};
   call(request, 1, [this](const Reply<protocol::IncrementalAlterConfigsResponse>& reply) {
     has_healing_ = reply.message.responses.at(0).error_code == 0;
+    idle();
+  });
+}
+
+void ClusterAdmin::end_cleanup_pause() {
+  busy_ = true;
+  protocol::IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = 4;  // all brokers
+  resource.configs = {{.name = "log.cleanup.paused", .value = "false"}};
+  call(request, 1, [this](const Reply<protocol::IncrementalAlterConfigsResponse>& reply) {
+    is_cleanup_paused_ = reply.message.responses.at(0).error_code != 0;
     idle();
   });
 }
@@ -169,12 +184,18 @@ void ClusterAdmin::reassign() {
   call(request, 1, [this](const Reply<protocol::AlterPartitionReassignmentsResponse>&) { idle(); });
 }
 
-void ClusterAdmin::elect(bool unclean) {
+void ClusterAdmin::elect(bool unclean, const std::vector<PartitionName>& partitions) {
   busy_ = true;
   protocol::ElectLeadersRequest request;
   request.timeout_ms = kRequestTimeoutMs;
   if (unclean) request.election_type = 1;
-  request.topic_partitions.reset();  // all
+  request.topic_partitions.reset();
+  if (!partitions.empty()) request.topic_partitions.emplace();
+  for (const PartitionName& name : partitions) {
+    auto& topics = *request.topic_partitions;
+    if (topics.empty() || topics.back().topic != name.topic) topics.emplace_back().topic = name.topic;
+    topics.back().partitions.push_back(name.index);
+  }
   call(request, 2, [this](const Reply<protocol::ElectLeadersResponse>&) { idle(); });
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 #include "sim/clients/cluster_client.h"
 #include "sim/cluster/cluster_plan.h"
+#include "sim/invariants/replica_timelines.h"
 
 namespace moldau::sim {
 
@@ -16,8 +17,9 @@ class ClusterAdmin final : public ClusterClient {
 
   // `readable_from`: up to which offset of a partition nobody wants to read any more.
   void begin_to_disturb(std::function<int64_t(int32_t partition)> readable_from);
-  // While `needed` holds, it requests unclean elections, as an operator would.
-  void elect_uncleanly_if(std::function<bool()> needed) { needs_election_ = std::move(needed); }
+  // It requests unclean elections of the partitions that `waiting` returns, as an operator would.
+  void elect_uncleanly(std::function<std::vector<PartitionName>()> waiting) { waiting_ = std::move(waiting); }
+  void resume_cleanup() { is_cleanup_paused_ = true; }  // after a quorum recovery
   void calm_down() { disturbing_ = false; }
   void create_one_more(int partitions = 1) {
     one_more_ = partitions;
@@ -33,7 +35,8 @@ class ClusterAdmin final : public ClusterClient {
   void disturb();
   void remove_scratch();
   void reassign();
-  void elect(bool unclean);
+  void elect(bool unclean, const std::vector<PartitionName>& partitions = {});  // none: all
+  void end_cleanup_pause();
   void enable_quorum_feature();
   void set_quotas();
   void enable_healing();
@@ -42,7 +45,7 @@ class ClusterAdmin final : public ClusterClient {
 
   const ClusterPlan& plan_;
   std::function<int64_t(int32_t)> readable_from_;
-  std::function<bool()> needs_election_;
+  std::function<std::vector<PartitionName>()> waiting_;
   int next_topic_ = 0;
   int scratch_ = 0;
   int scratch_removed_ = 0;
@@ -53,6 +56,7 @@ class ClusterAdmin final : public ClusterClient {
   bool has_quorum_feature_ = false;
   bool has_quotas_ = false;
   bool has_healing_ = false;
+  bool is_cleanup_paused_ = false;
 };
 
 }  // namespace moldau::sim

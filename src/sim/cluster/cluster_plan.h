@@ -1,9 +1,13 @@
 // ClusterPlan: what one seed's cluster, load and faults are like.
 #pragma once
+#include <array>
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/time.h"
+#include "sim/cluster/features.h"
 #include "sim/prng.h"
 #include "sim/sim_runtime.h"
 
@@ -19,6 +23,14 @@ enum class DiskPeril : uint8_t {
   kOneCopyLeft,  // with the ELR: any broker loses power or its disk, if another one has each committed record
   kAnyLoss,      // likewise, also the last copy; only an unclean election may then lose records
 };
+
+// What happens to the one bad node (sim/victim).
+enum class VictimFault : uint8_t { kRestart, kAbsentDirectory, kOldDirectory, kSecondProcess, kClock, kFile };
+inline constexpr std::array<std::string_view, 6> kVictimFaultNames{
+    "restart", "absent-directory", "old-directory", "second-process", "clock-jump", "bad-file"};
+
+inline constexpr std::string_view kTierKeyPrefix = "cluster/";
+inline constexpr const char* kTierCacheSizeKey = "rsm.config.fetch.chunk.cache.size";
 
 struct ClusterPlan {
   bool combined = true;  // three nodes of both roles; else three controllers and three brokers
@@ -58,7 +70,12 @@ struct ClusterPlan {
   bool tiered = false;              // the clients' topics (sim/tiered)
   bool administration = false;
   bool clock_faults = false;
-  bool damages_files = false;  // the invariants then do not read the logs' files
+  bool damage = false;       // to the files of any replicas (sim/damage)
+  bool outages = false;      // all nodes lose power at once (sim/power)
+  bool directories = false;  // two for the logs, and replicas move between them
+  bool recovery = false;     // the quorum is lost and recovered (sim/recovery)
+  int victim = 0;            // the id of the one bad node; 0: there is none
+  std::vector<VictimFault> victim_faults = {};
   bool name_faults = false;
   bool disk_full = false;
   bool disk_stalls = false;  // of the data disk; the metadata log then has a disk of its own
@@ -68,8 +85,17 @@ struct ClusterPlan {
 
   bool loses_disks() const { return peril == DiskPeril::kOneCopyLeft || peril == DiskPeril::kAnyLoss; }
   int first_broker() const { return combined ? 1 : 4; }
+  bool clocks_agree() const { return !clock_faults && victim == 0; }
+  // A replica with the last intact copy of a batch may be reassigned away.
+  bool removes_replicas() const {
+    return administration || unclean_elections || heal_delay_ms > 0 || compaction;
+  }
+  std::vector<std::string> log_dirs() const;
+  std::string metadata_dir() const { return disk_stalls ? "/metadata" : "/data"; }
+  std::vector<std::string> all_dirs() const;
+  std::string text() const;
 };
 
-ClusterPlan draw_cluster_plan(Prng& prng);
+ClusterPlan draw_cluster_plan(Prng& prng, std::optional<Feature> forced = std::nullopt);
 
 }  // namespace moldau::sim

@@ -1,6 +1,7 @@
 #include "sim/cluster/cluster_world.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -13,8 +14,6 @@
 
 namespace moldau::sim {
 namespace {
-
-constexpr const char* kClusterId = "c2V2ZXJhbC1ub2Rlcy0wMQ";
 
 std::string name_of_node(int id) {
   return "node" + std::to_string(id);
@@ -52,7 +51,8 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["log.message.timestamp.after.max.ms"] = std::to_string(INT64_MAX);  // clocks differ by hours
   properties["min.insync.replicas"] = std::to_string(plan.min_isr);
   properties["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(plan.snapshot_every_bytes);
-  if (plan.disk_stalls) properties["metadata.log.dir"] = "/metadata";
+  properties["log.dirs"] = fmt::to_string(fmt::join(plan.log_dirs(), ","));
+  if (plan.disk_stalls) properties["metadata.log.dir"] = plan.metadata_dir();
   if (plan.racks) properties["broker.rack"] = "rack" + std::to_string(id % 3);
   if (plan.under_replicated) properties["enable.under.replicated.topic.creation"] = "true";
   if (plan.snapshot_every_bytes < 100'000) {
@@ -75,21 +75,14 @@ WorldOptions world_options_of(uint64_t seed, const ClusterPlan& plan) {
 
 ClusterWorld::ClusterWorld(uint64_t seed, const ClusterPlan& plan, bool print_log)
     : plan_(plan),
+      print_log_(print_log),
       hooks_(seed, plan.tiny_limit_percent, rare_),
       invariants_(
           report_, rare_,
-          {[this](BrokerId broker) { return could_report(broker); }, plan.peril == DiskPeril::kAnyLoss}),
+          {[this](BrokerId broker) { return could_report(broker); }, plan.peril == DiskPeril::kAnyLoss},
+          plan.victim > 0 ? BrokerId(plan.victim) : kNoBroker),
       world_(world_options_of(seed, plan)) {
-  if (plan.damages_files) invariants_.distrust_files();
-  if (print_log) {
-    world_.on_log([this](SimNode& node, io::Level, std::string_view component, std::string_view line) {
-      std::fputs(fmt::format("{:.6f} {} {}: {}\n",
-                             static_cast<double>(world_.now().time_since_epoch().count()) / 1e9, node.name(),
-                             component, line)
-                     .c_str(),
-                 stdout);
-    });
-  }
+  world_.on_log(std::bind_front(&ClusterWorld::on_log, this));
   std::string voters;
   for (int id = 1; id <= 3; ++id)
     voters += (id > 1 ? "," : "") + std::to_string(id) + "@" + name_of_node(id) + ":9093";
@@ -98,15 +91,37 @@ ClusterWorld::ClusterWorld(uint64_t seed, const ClusterPlan& plan, bool print_lo
   for (int id = 1; id <= 3; ++id) add(id, true, plan_.combined, voters);
   for (int id = 4; id <= last; ++id) add(id, false, true, voters);
   client_ = &world_.add_node("client", {}, {.lanes = 1});
-  world_.after_each_event_of([this](SimNode& machine) {
-    const auto id = ids_.find(&machine);
-    if (id != ids_.end())
-      invariants_.look(id->second, machine, machine.process<NodeProcess>().inside(), world_.now());
-  });
+  world_.after_each_event_of([this](SimNode& machine) { after_event(machine); });
 }
 
-void ClusterWorld::add(int id, bool controller, bool broker, const std::string& voters) {
-  const config::Properties properties = properties_of(id, controller, broker, voters, plan_);
+void ClusterWorld::on_log(SimNode& machine, io::Level level, std::string_view component,
+                          std::string_view line) {
+  const auto id = ids_.find(&machine);
+  if (on_error && level >= io::Level::kError && id != ids_.end()) on_error(*by_id(id->second), line);
+  if (!print_log_) return;
+  fmt::print("{:.6f} {}{} {}: {}\n", static_cast<double>(world_.now().time_since_epoch().count()) / 1e9,
+             machine.name(), std::ranges::count(replaced_, &machine) > 0 ? "(old)" : "", component, line);
+}
+
+void ClusterWorld::note(std::string_view event, std::string_view details) {
+  rare_.met(event);
+  on_log(*client_, io::Level::kInfo, event, details);
+}
+
+void ClusterWorld::after_event(SimNode& machine) {
+  const auto id = ids_.find(&machine);
+  if (id == ids_.end()) return;
+  Node& node = *by_id(id->second);
+  const NodeProcess& process = machine.process<NodeProcess>();
+  if (node.machine != &machine) return invariants_.look_at_replaced(machine, process.inside());
+  node.served_on_mount = process.is_running() ? machine.disk().mounts() : -1;
+  if (process.is_running()) node.refusals = 0;
+  if (node.id != plan_.victim)
+    latest_wall_ms_ = std::max(latest_wall_ms_, machine.runtime().clock().wall_ms());
+  invariants_.look(node.id, machine, process.inside(), world_.now());
+}
+
+void ClusterWorld::add_machine(Node& node) {
   NodeOptions machine;
   machine.lanes = plan_.lanes;
   machine.isolation = plan_.isolation;
@@ -114,21 +129,26 @@ void ClusterWorld::add(int id, bool controller, bool broker, const std::string& 
     machine.clock_drift_ppm = world_.faults().between(-1000, 1000);
     machine.wall_offset_ms = world_.faults().between(-3'600'000, 3'600'000);
   }
+  node.machine = &world_.add_node(
+      name_of_node(node.id),
+      [properties = node.properties](io::Runtime& runtime) {
+        return std::make_unique<NodeProcess>(runtime, properties, kSimulatedClusterId);
+      },
+      machine);
+  ids_[node.machine] = node.id;
+}
+
+void ClusterWorld::add(int id, bool controller, bool broker, const std::string& voters) {
   Node& node = nodes_.emplace_back();
   node.id = id;
   node.is_broker = broker;
   node.is_controller = controller;
-  node.machine = &world_.add_node(
-      name_of_node(id),
-      [properties](io::Runtime& runtime) {
-        return std::make_unique<NodeProcess>(runtime, properties, kClusterId);
-      },
-      machine);
-  ids_[node.machine] = id;
+  node.properties = properties_of(id, controller, broker, voters, plan_);
+  add_machine(node);
   if (plan_.eligible_leaders || !controller) return;
   // Formatted before its first start, without what a new cluster would have by itself.
   world_.crash(*node.machine, Crash::kPowerLoss);
-  format(*node.machine, properties);
+  format(*node.machine, node.properties);
   world_.start(*node.machine);
 }
 
@@ -141,7 +161,8 @@ void ClusterWorld::format(SimNode& machine, const config::Properties& properties
     Prng prng;
   } dice(static_cast<uint64_t>(machine.host()));
   constexpr WallMs kNow = 1'767'225'600'000;
-  ASSERT(server::format_storage(machine.disk(), dice, *options, {.cluster_id = kClusterId}, kNow).has_value(),
+  ASSERT(server::format_storage(machine.disk(), dice, *options, {.cluster_id = kSimulatedClusterId}, kNow)
+             .has_value(),
          "an empty disk");
   const RecordBuffer records = default_bootstrap_records();
   SnapshotWriter writer(machine.disk(), raft_directory(options->metadata_log_dir), kBootstrapSnapshot, {},
@@ -176,14 +197,36 @@ void ClusterWorld::crash(Node& node, Crash how) {
 }
 
 void ClusterWorld::wipe(Node& node) {
-  ASSERT(!node.is_controller, "a voter must not forget its votes");
+  ASSERT(!node.is_controller || node.id == plan_.victim, "a voter must not forget its votes");
   crash(node, Crash::kPowerLoss);
   invariants_.lost_disk(node.id);
-  SimFileSystem& disk = node.machine->disk();
-  disk.clear_faults();
-  for (const char* directory : {"/data", "/metadata"})
-    if (disk.exists(directory).value()) disk.remove_all(directory).value();
-  disk.sync_dir("/").value();
+  for (const std::string& directory : plan_.all_dirs()) node.machine->disk().erase(directory);
+}
+
+void ClusterWorld::stop_cleanly(Node& node) {
+  if (!node.running()) return;
+  SimNode& machine = *node.machine;
+  const uint64_t incarnation = machine.runtime().incarnation();
+  ill(node, std::chrono::seconds(5));
+  machine.post([&machine] { machine.process<NodeProcess>().stop(); });
+  until(
+      [&] {
+        return !node.running() || machine.runtime().incarnation() != incarnation ||
+               node.process().has_stopped() || node.process().failure();
+      },
+      std::chrono::seconds(4));
+  bury();
+  if (node.running()) crash(node, Crash::kProcessKill);
+}
+
+void ClusterWorld::replace_machine(Node& node) {
+  ASSERT(node.id == plan_.victim, "the ledgers know one process of each other node");
+  replaced_.push_back(node.machine);
+  add_machine(node);
+}
+
+void ClusterWorld::kill_replaced_processes() {
+  for (SimNode* machine : replaced_) world_.crash(*machine, Crash::kProcessKill);
 }
 
 // It serves, the controller counts it as alive, and no fault delays it.
@@ -197,57 +240,78 @@ void ClusterWorld::start(Node& node) {
   if (node.running() || world_.now() < node.down_until) return;
   node.machine->disk().clear_faults();
   node.machine->disk().set_capacity(int64_t{1} << 40);
-  node.may_give_up = false;
+  if (std::exchange(node.may_give_up, false)) node.served_on_mount = -1;  // a disk error spoils the witness
   if (node.must_lose_power) crash(node, Crash::kPowerLoss);
   ill(node, std::chrono::milliseconds(1));
+  if (before_start) before_start(node);
+  node.served_on_mount = -1;
   world_.start(*node.machine);
 }
 
 void ClusterWorld::bury() {
+  for (SimNode* machine : replaced_) {
+    if (!machine->running() || !machine->process<NodeProcess>().failure()) continue;
+    note("victim: a replaced process gave up", machine->process<NodeProcess>().failure()->message);
+    world_.crash(*machine, Crash::kProcessKill);
+  }
   for (Node& node : nodes_) {
     if (!node.running()) continue;
     const auto& failure = node.process().failure();
     if (!failure) continue;
-    // Damage in bytes that were never synced looks like a failed write-back, which must fail the log directory.
-    const bool lost_write = plan_.damages_files && failure->message.contains("the disk has lost a write");
-    if (node.may_give_up || lost_write)
+    if (node.id == plan_.victim)
+      note("victim: it gave up", failure->message);
+    else if (node.may_give_up)
       rare_.met("a node gave up");
     else
       report_.violate("liveness", fmt::format("node {} gave up: {}", node.id, failure->message));
+    if (!node.process().is_running()) ++node.refusals;
     crash(node, node.must_lose_power ? Crash::kPowerLoss : Crash::kProcessKill);
-    if (lost_write) start(node);
+    if (node.id != plan_.victim || node.refusals < 2) continue;
+    note("victim: it is wiped", "it refuses to start");
+    node.refusals = 0;
+    wipe(node);
   }
+}
+
+void ClusterWorld::revive() {
+  bury();
+  for (Node& node : nodes_) start(node);
 }
 
 bool ClusterWorld::was_well(const io::Endpoint& at, Duration how_long) {
   Node* node = by_host(at.host);
-  if (!node || node->ill || !node->running() || !node->process().is_running()) return false;
+  if (!node || node->ill || node->id == plan_.victim || !node->running() || !node->process().is_running())
+    return false;
   return node->ill_until + how_long <= world_.now();
 }
 
-bool ClusterWorld::awaits_operator() {
+std::vector<PartitionName> ClusterWorld::awaiting_operator() {
   const ClusterImage& image = *invariants_.image();
   for (const Node& node : nodes_)
     if (node.is_broker && (!node.running() || !node.process().is_running() ||
                            node.stands_still_until > world_.now() || image.broker(BrokerId(node.id))->fenced))
-      return false;
-  return std::ranges::any_of(invariants_.partitions(), [&](const auto& entry) {
-    const PartitionRegistration* p = image.partition(entry.first);
-    const auto lost_disk = [&](int32_t id) {
-      return id >= 0 && !image.broker(BrokerId(id))->has_online_dir(p->directory_of(BrokerId(id)));
+      return {};
+  std::vector<PartitionName> names;
+  for (const auto& [id, ledger] : invariants_.partitions()) {
+    const PartitionRegistration* p = image.partition(id);
+    if (!p) continue;
+    const auto lost_disk = [&](int32_t broker) {
+      return broker >= 0 &&
+             !image.broker(BrokerId(broker))->has_online_dir(p->directory_of(BrokerId(broker)));
     };
     // Also a log that was created again, and is still empty.
-    const auto has_nothing = [&](int32_t id) {
-      const auto sight = entry.second.replicas().find(BrokerId(id));
-      return lost_disk(id) || (sight != entry.second.replicas().end() && sight->second.may_be_deleted &&
-                               sight->second.log_end == 0);
+    const auto has_nothing = [&](int32_t broker) {
+      const auto sight = ledger.replicas().find(BrokerId(broker));
+      return lost_disk(broker) ||
+             (sight != ledger.replicas().end() && sight->second.may_be_deleted && sight->second.log_end == 0);
     };
-    if (!p) return false;
     // A conflict is false unless an election has lost records.
-    if (p->has_leader()) return !p->in_conflict.empty() && entry.second.has_lost_records();
-    return std::ranges::any_of(p->replicas.raw(), lost_disk) &&
-           std::ranges::count_if(p->replicas.raw(), has_nothing) >= plan_.min_isr;
-  });
+    if (p->has_leader() ? !p->in_conflict.empty() && ledger.has_lost_records()
+                        : std::ranges::any_of(p->replicas.raw(), lost_disk) &&
+                              std::ranges::count_if(p->replicas.raw(), has_nothing) >= plan_.min_isr)
+      names.push_back({image.topic(id.topic_id)->name, id.partition.value});
+  }
+  return names;
 }
 
 bool ClusterWorld::is_settled() {

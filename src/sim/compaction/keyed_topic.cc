@@ -10,6 +10,9 @@ namespace moldau::sim {
 KeyedTopic::KeyedTopic(const ClientWorld& machine, KeyedTopicOptions options)
     : machine_(machine), options_(std::move(options)), client_(machine) {
   Prng& prng = machine_.prng;
+  std::erase_if(options_.configs, [](const auto& config) {  // a compacted topic cannot be tiered
+    return config.first.starts_with("remote.") || config.first.starts_with("local.");
+  });
   options_.configs["cleanup.policy"] = "compact";
   options_.configs["internal.segment.bytes"] =
       std::to_string(prng.chance(30) ? prng.between(600, 3000) : 100'000);

@@ -1,46 +1,62 @@
 // PartitionDamager: damages the files of one partition's replicas, and leaves an intact copy of each batch.
 #pragma once
-#include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "sim/cluster/cluster_world.h"
 #include "sim/damage/stored_log.h"
-#include "sim/prng.h"
 
 namespace moldau::sim {
 
+// Damage to the batches of one replica.
+struct Harm {
+  BrokerId broker;
+  int64_t first = 0, last = 0;  // offsets, with the gaps around them
+  std::string file;             // its name in the log's directory
+  int64_t position = 0;
+  std::vector<uint8_t> before, after;  // the bytes there; `after` is empty if the file was removed
+  bool unflushed = false;              // it lay above the recovery point
+};
+
 class PartitionDamager {
  public:
-  struct Replica {
-    int node = 0;
-    SimFileSystem* disk = nullptr;
-    StoredLog log;                                     // before any damage
-    std::vector<std::pair<int64_t, int64_t>> damaged;  // first and last offsets
-  };
-  struct Strike {
-    std::string kind;
-    std::string place;
-  };
+  // It damages only committed batches that every replica has, and nothing while the replicas change.
+  PartitionDamager(ClusterWorld& cluster, const PartitionLedger& ledger);
 
-  // Every replica has the batches in [start, end), and only those are damaged.
-  PartitionDamager(std::vector<Replica> replicas, int64_t start, int64_t end)
-      : replicas_(std::move(replicas)), start_(start), end_(end) {}
-
-  // Nullopt if the damage that was drawn is not allowed.
-  std::optional<Strike> strike(Prng& dice);
-
-  const std::vector<Replica>& replicas() const { return replicas_; }
-  int64_t end() const { return end_; }
+  // Does nothing if the damage that it draws is not allowed.
+  void strike();
+  const std::vector<Harm>& harms() const { return harms_; }
 
  private:
-  // Counts the batches that overlap these bytes as damaged, if another replica has all of them intact.
-  bool sacrifice(Replica& replica, const std::string& path, int64_t position, int64_t length);
+  struct Replica {
+    BrokerId broker;
+    SimFileSystem* disk = nullptr;
+    StoredLog log;  // before any damage
+  };
 
-  std::vector<Replica> replicas_;
-  int64_t start_;
+  void strike_side_file(const Replica& replica);
+  void flip_bit(const Replica& replica, const StoredBatch& batch);
+  // Replaces these bytes with `after`, if enough other replicas have the batches there intact.
+  void change(const Replica& replica, const std::string& path, int64_t position, int64_t length,
+              std::vector<uint8_t> after, std::string_view kind);
+  bool leaves_intact_copy(const Harm& harm);
+
+  ClusterWorld& cluster_;
+  const PartitionLedger& ledger_;
+  Prng& dice_;
+  std::vector<Replica> replicas_;  // none: no damage is allowed
+  int64_t start_ = 0;
   int64_t end_;
+  std::vector<Harm> harms_;
 };
+
+// Whether the file still has the wrong bytes.
+bool is_present(const Harm& harm, const SimFileSystem& disk, const std::string& directory);
+// Puts the old bytes back, unless the node has changed them since. True if it did.
+bool undo(const Harm& harm, SimFileSystem& disk, const std::string& directory);
+
+// Of the replica's log on that node, also while it is down; empty if there is none.
+std::string find_log_directory(ClusterWorld& cluster, BrokerId broker, const PartitionLedger& ledger);
 
 }  // namespace moldau::sim

@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
+#include "log/journal/driver/journal_replay.h"
+#include "log/state/checkpoint_files.h"
 #include "log/state/segment_names.h"
 #include "record/batch_walk.h"
 
@@ -12,8 +13,7 @@ namespace moldau::sim {
 namespace {
 
 void add_stored_batches(StoredLog& log, const std::string& path, const PagedBytes& content) {
-  std::vector<uint8_t> bytes(static_cast<size_t>(content.size()));
-  content.read(0, bytes);
+  const std::vector<uint8_t> bytes = read_bytes(content, 0, content.size());
   for (size_t at = 0; at < bytes.size();) {
     const BatchHeader batch(&bytes[at]);
     const size_t left = bytes.size() - at;
@@ -31,17 +31,26 @@ void add_stored_batches(StoredLog& log, const std::string& path, const PagedByte
   }
 }
 
+std::optional<Offset> offset_of_path(const std::string& path) {
+  return offset_of_file_name(path.substr(path.rfind('/') + 1));
+}
+
 }  // namespace
 
-StoredLog read_stored_log(SimFileSystem& disk, const std::string& directory) {
+std::vector<uint8_t> read_bytes(const PagedBytes& file, int64_t position, int64_t size) {
+  std::vector<uint8_t> bytes(static_cast<size_t>(size));
+  bytes.resize(file.read(position, bytes));
+  return bytes;
+}
+
+StoredLog read_stored_log(const SimFileSystem& disk, const std::string& directory) {
   StoredLog log;
-  const auto entries = disk.list(directory);
-  if (!entries) return {.flaw = directory + " is missing"};
-  std::set<std::string> paths;
-  for (const io::DirectoryEntry& entry : *entries)
-    if (!entry.is_directory && offset_of_file_name(entry.name)) paths.insert(directory + "/" + entry.name);
+  const std::vector<std::string> paths = disk.files_below(directory);
+  if (paths.empty()) return {.flaw = directory + " is missing"};
   for (const std::string& path : paths) {
+    if (!offset_of_path(path)) continue;
     const PagedBytes& content = *disk.content(path);
+    if (path.ends_with(kSwapSuffix)) log.flaw = path + " is about to replace segments";
     if (path.ends_with(kLogSuffix) && log.flaw.empty()) add_stored_batches(log, path, content);
     if ((path.ends_with("index") || path.ends_with(kSnapshotSuffix)) && content.size() > 0)
       log.side_files.push_back(path);
@@ -49,14 +58,20 @@ StoredLog read_stored_log(SimFileSystem& disk, const std::string& directory) {
   return log;
 }
 
-std::string first_lost_batch(const StoredLog& before, const StoredLog& now, int64_t from, int64_t end) {
-  for (const StoredBatch& batch : before.batches) {
-    if (batch.last < from || batch.last >= end) continue;
-    const auto at = std::ranges::lower_bound(now.batches, batch.base, {}, &StoredBatch::base);
-    if (at == now.batches.end() || at->base != batch.base || at->epoch != batch.epoch || at->crc != batch.crc)
-      return fmt::format("offsets {} to {} of {} are missing or changed", batch.base, batch.last, batch.path);
-  }
-  return {};
+int64_t provably_durable_end(const SimFileSystem& disk, const std::string& directory) {
+  const std::unique_ptr<SimFileSystem> copy = disk.clone(0);  // whose calls are not the node's
+  const std::string root = parent_directory(directory), name = directory.substr(root.size() + 1);
+  Offset end(0);
+  const auto text = copy->read_whole(fmt::format("{}/{}", root, file_name(CheckpointKind::kRecoveryPoint)));
+  for (const auto& [partition, offset] :
+       parse_offset_checkpoint(text.value_or("")).value_or(OffsetCheckpoint()))
+    if (name == fmt::format("{}-{}", partition.first, partition.second.value)) end = offset;
+  if (const auto journaled = read_journal_ends(*copy, root); journaled && journaled->contains(name))
+    end = std::max(end, journaled->at(name).offset);
+  for (const std::string& path : disk.files_below(directory))
+    if (path.ends_with(kSnapshotSuffix) && disk.content(path.substr(0, path.rfind('.')).append(kLogSuffix)))
+      end = std::max(end, offset_of_path(path).value_or(end));
+  return end.value;
 }
 
 }  // namespace moldau::sim

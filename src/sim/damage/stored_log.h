@@ -24,9 +24,11 @@ struct StoredLog {
   std::string flaw;                     // empty: every batch is whole and in order
 };
 
-StoredLog read_stored_log(SimFileSystem& disk, const std::string& directory);
+StoredLog read_stored_log(const SimFileSystem& disk, const std::string& directory);
 
-// Describes the first batch of `before` in [from, end) that `now` lacks or has changed. Empty if there is none.
-std::string first_lost_batch(const StoredLog& before, const StoredLog& now, int64_t from, int64_t end);
+std::vector<uint8_t> read_bytes(const PagedBytes& file, int64_t position, int64_t size);
+
+// Recovery takes bad bytes below this offset for damage, even after a power loss. From there on they may be a torn write.
+int64_t provably_durable_end(const SimFileSystem& disk, const std::string& directory);
 
 }  // namespace moldau::sim

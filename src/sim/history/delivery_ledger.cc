@@ -94,7 +94,6 @@ void DeliveryLedger::on_stored(const ShareState& state, int64_t letters_end) {
 void DeliveryLedger::on_reset(int64_t start_offset) {
   for (auto& [offset, record] : records_) record = {.is_in_log = record.is_in_log};
   exempt_below_ = std::max(exempt_below_, start_offset);
-  lost_fetches_ = 0;
 }
 
 std::optional<int64_t> DeliveryLedger::first_unfinished() const {
@@ -115,7 +114,9 @@ void DeliveryLedger::check_end() {
 void DeliveryLedger::check_finished(int64_t offset, const Record& record) {
   if (record.accepted) return;
   const int64_t deliveries = std::ssize(record.deliveries);
-  const int64_t max_count = record.letter_offset ? record.letter_delivery_count : deliveries + lost_fetches_;
+  const int64_t max_count = record.letter_offset
+                                ? std::min<int64_t>(record.letter_delivery_count, record.acquisitions)
+                                : record.acquisitions;
   if (!record.rejected && max_count < options_.delivery_limit)
     return add_fault(
         "skipped record", offset,

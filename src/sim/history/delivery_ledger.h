@@ -45,13 +45,13 @@ class DeliveryLedger {
   size_t on_delivered(int64_t offset, int16_t delivery_count, const Exchange& fetch);
   // The member's lock and its session lasted until then, and it had not acknowledged the record.
   void on_held(int64_t offset, size_t delivery, Instant until);
-  // A fetch without a response may have used up one delivery of any record.
-  void on_fetch_lost() { ++lost_fetches_; }
   void on_acknowledgement_sent(int64_t offset, AcknowledgeType type);
   // Of an acceptance or a rejection.
   void on_confirmed(int64_t offset, const Exchange& acknowledgement);
 
   // ---- observers
+  // A broker has used up one delivery. The member may never get the response.
+  void on_acquired(int64_t offset) { ++records_[offset].acquisitions; }
   void on_read_from_log(int64_t offset) { records_[offset].is_in_log = true; }
   void on_dead_letter(int64_t offset, int16_t delivery_count, int64_t letter_offset);
   // `letters_end` is the high watermark of the dead-letter topic at this moment.
@@ -75,6 +75,7 @@ class DeliveryLedger {
   struct Record {
     bool is_in_log = false;
     std::vector<Delivery> deliveries = {};
+    int64_t acquisitions = 0;
     bool accepted = false;  // a member sent that before the record was seen finished
     bool rejected = false;  // likewise
     std::optional<Exchange> confirmation = {};
@@ -90,7 +91,6 @@ class DeliveryLedger {
 
   Options options_;
   std::map<int64_t, Record> records_;
-  int64_t lost_fetches_ = 0;
   int64_t exempt_below_ = 0;  // deleted, or passed over by a reset
   std::vector<LedgerFault> faults_;
 };

@@ -19,6 +19,7 @@ class DeliveryLedgerTest : public testing::Test {
     return {"member", at(sent), at(received), {epoch, epoch}};
   }
   size_t deliver(int64_t sent, int64_t received, int32_t epoch = 1) {
+    ledger_.on_acquired(0);
     return ledger_.on_delivered(0, 1, exchange(sent, received, epoch));
   }
   void finish(int64_t letters_end = 0) { ledger_.on_stored({.start_offset = Offset(1)}, letters_end); }
@@ -88,7 +89,9 @@ TEST_F(DeliveryLedgerTest, UnacknowledgedRecordFinishesOnlyAtTheLimit) {
   finish();
   ledger_.on_acknowledgement_sent(0, AcknowledgeType::kAccept);  // too late
   EXPECT_EQ(broken_rule(), "skipped record");
-  ledger_.on_fetch_lost();
+  ledger_.on_acquired(1);
+  EXPECT_EQ(broken_rule(), "skipped record");
+  ledger_.on_acquired(0);
   EXPECT_EQ(broken_rule(), "");
 }
 

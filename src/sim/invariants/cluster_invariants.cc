@@ -4,25 +4,38 @@
 
 namespace moldau::sim {
 
+void ClusterInvariants::look_at_image(int id, SimNode& node, const server::NodeInside& inside) {
+  if (!inside.follower || !images_.look(id, node.runtime().incarnation(), *inside.follower)) return;
+  quorum_.committed(images_.newest_offset() + int64_t{1});
+  follow_image();
+}
+
+void ClusterInvariants::look_at_replaced(SimNode& node, const server::NodeInside& inside) {
+  look_at_image(victim_.value, node, inside);
+  for (size_t lane = 0; inside.partitions && lane < inside.partitions->lanes(); ++lane)
+    inside.partitions->lane(lane).for_each([&](const std::shared_ptr<Partition>& partition) {
+      const auto at = partitions_.find(partition->identity().id);
+      if (at == partitions_.end() || !partition->has_log() || !partition->leads()) return;
+      at->second.look_at_replaced(*partition);
+      for (const ReplicaObserver& observer : observers_) observer(victim_, *partition);
+    });
+}
+
 void ClusterInvariants::look(int id, SimNode& node, const server::NodeInside& inside, Instant now) {
-  const uint64_t incarnation = node.runtime().incarnation();
-  if (inside.raft) quorum_.look(id, incarnation, *inside.raft, now);
-  if (inside.follower && images_.look(id, incarnation, *inside.follower)) {
-    quorum_.committed(images_.newest_offset() + int64_t{1});
-    follow_image();
-  }
-  timelines_.look(BrokerId(id), inside.partitions, now);
+  const bool trusted = BrokerId(id) != victim_;
+  if (inside.raft && trusted) quorum_.look(id, node.runtime().incarnation(), *inside.raft, now);
+  look_at_image(id, node, inside);
+  if (trusted) timelines_.look(BrokerId(id), inside.partitions, now);
   if (!inside.partitions) return;
   for (size_t lane = 0; lane < inside.partitions->lanes(); ++lane)
     inside.partitions->lane(lane).for_each([&](const std::shared_ptr<Partition>& partition) {
       auto at = partitions_.find(partition->identity().id);
       if (at == partitions_.end())
         at = partitions_
-                 .try_emplace(partition->identity().id, partition->identity().text(), report_, rare_,
-                              reads_files_)
+                 .try_emplace(partition->identity().id, partition->identity().text(), report_, rare_, victim_)
                  .first;
-      if (at->second.look(BrokerId(id), partition, node.disk()) && observer_)
-        observer_(BrokerId(id), *partition, node.disk());
+      if (at->second.look(BrokerId(id), partition, node.disk()))
+        for (const ReplicaObserver& observer : observers_) observer(BrokerId(id), *partition);
     });
 }
 
@@ -57,9 +70,10 @@ bool ClusterInvariants::can_spare(int id) const {
                              [&](const auto& each) { return each.second.has_copy_besides(BrokerId(id)); });
 }
 
-bool ClusterInvariants::has_lost_records(std::string_view topic, int32_t partition) const {
-  const auto at = partitions_.find({image()->topic(topic)->id, PartitionId(partition)});
-  return at != partitions_.end() && at->second.has_lost_records();
+const PartitionLedger* ClusterInvariants::find(std::string_view topic, int32_t partition) const {
+  const TopicImage* found = image()->topic(topic);
+  const auto at = found ? partitions_.find({found->id, PartitionId(partition)}) : partitions_.end();
+  return at == partitions_.end() ? nullptr : &at->second;
 }
 
 void ClusterInvariants::lost_disk(int id) {

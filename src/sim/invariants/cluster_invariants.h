@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <vector>
 
 #include "server/node.h"
 #include "sim/invariants/image_ledger.h"
@@ -22,45 +23,52 @@ class ClusterInvariants {
     bool may_lose = false;                       // the run may destroy every copy of a record
   };
 
-  ClusterInvariants(InvariantReport& report, RareEvents& rare, Elections elections)
+  // Anything may happen to `victim`, so its logs, votes and offsets are not checked. kNoBroker: there is none.
+  ClusterInvariants(InvariantReport& report, RareEvents& rare, Elections elections, BrokerId victim)
       : elections_(std::move(elections)),
+        victim_(victim),
         report_(report),
         rare_(rare),
         images_(report, rare),
         quorum_(report, rare, std::chrono::seconds(1)) {}
 
-  // Before the first event. Of the partitions, only offsets and leaders are then checked.
-  void distrust_files() { reads_files_ = false; }
   // The observer sees each change of a replica, after the partition's ledger.
-  using ReplicaObserver = std::function<void(BrokerId, const Partition&, const SimFileSystem&)>;
-  void observe_replicas(ReplicaObserver observer) { observer_ = std::move(observer); }
+  using ReplicaObserver = std::function<void(BrokerId, const Partition&)>;
+  void observe_replicas(ReplicaObserver observer) { observers_.push_back(std::move(observer)); }
   // After an event of the node, whose id is `id`.
   void look(int id, SimNode& node, const server::NodeInside& inside, Instant now);
+  void look_at_replaced(SimNode& node, const server::NodeInside& inside);  // an earlier process of the victim
   // It lost power with unsynced records: until it is registered again its replicas may lack what they acknowledged.
   void lost_power(int id);
-  void lost_disk(int id);  // of a node that is no controller
+  void lost_disk(int id);
+  void lost_metadata_log(int id) { quorum_.lost_disk(id); }
   void lost_log(int id, const TopicPartition& partition) {
     partitions_.at(partition).lost_disk(BrokerId(id));
   }
   // All committed records would survive the loss of this broker's disk.
   bool can_spare(int id) const;
-  bool has_lost_records(std::string_view topic, int32_t partition) const;
+  const PartitionLedger* find(std::string_view topic,
+                              int32_t partition) const;  // null: no replica has existed
+  PartitionLedger& partition(const TopicPartition& id) { return partitions_.at(id); }
+  BrokerId victim() const { return victim_; }
 
   // Nobody who has lost power may lack anything any more: it is back in all its ISRs.
   bool all_recovered() const;
   bool is_recovering(int id) const { return recovering_.contains(BrokerId(id)); }
 
   const ClusterImage* image() const { return images_.newest(); }
+  const std::map<Offset, ClusterImage>& images() const { return images_.all(); }
   const QuorumLedger& quorum() const { return quorum_; }
   const std::map<TopicPartition, PartitionLedger>& partitions() const { return partitions_; }
   ReplicaTimelines& timelines() { return timelines_; }
 
  private:
+  void look_at_image(int id, SimNode& node, const server::NodeInside& inside);
   void follow_image();
 
   const Elections elections_;
-  bool reads_files_ = true;
-  ReplicaObserver observer_;
+  const BrokerId victim_;
+  std::vector<ReplicaObserver> observers_;
   InvariantReport& report_;
   RareEvents& rare_;
   ImageLedger images_;

@@ -123,6 +123,21 @@ constexpr std::string_view kRequiredEvents[] = {
     "streams: a member revoked tasks",
     "streams: a standby task",
     "streams heartbeat: UNKNOWN_MEMBER_ID",
+    "a move to another directory",
+    "a topic was created again",
+    "damage: a bit of a batch",
+    "damage: a bit of an index or snapshot",
+    "damage: a bit of the metadata log",
+    "damage: a bit outside the checksum",
+    "damage: a power loss",
+    "damage: a sector zeroed",
+    "damage: a segment removed",
+    "healing must replace a dead broker",
+    "power: a loss follows a truncation",
+    "power: flush.messages changes",
+    "power: leaders without one broker",
+    "recovery: committed metadata is lost",
+    "recovery: from a backup",
     "tier: a cache is over half full",
     "tier: a deleted topic was swept",
     "tier: a follower restarted from the store",
@@ -140,20 +155,25 @@ constexpr std::string_view kRequiredEvents[] = {
     "tier: retention by size",
     "tier: retention by time",
     "tier: uploaded records were discarded",
+    "victim: a directory is rolled back",
+    "victim: a directory returns",
+    "victim: a file is deleted",
+    "victim: a replaced process gave up",
+    "victim: an older copy of a file",
+    "victim: it is the active controller",
+    "victim: it leads a partition",
+    "victim: its clock jumps ahead",
+    "victim: its clock jumps back",
 };
 
 }  // namespace
 
-std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters,
-                                       CoveredWorld world) {
+std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters) {
   std::vector<std::string> names(std::begin(kRequiredEvents), std::end(kRequiredEvents));
   for (const RarePath* path = RarePath::first; path; path = path->next)
     names.push_back(SeedHooks::counter_of(path->name));
   std::erase_if(names,
                 [&](const std::string& name) { return counters.contains(name) && counters.at(name) > 0; });
-  std::erase_if(names, [world](const std::string& name) {
-    return name.contains("tier: ") != (world == CoveredWorld::kTiered);
-  });
   std::ranges::sort(names);
   return names;
 }

@@ -9,10 +9,7 @@ namespace moldau::sim {
 
 inline constexpr uint64_t kSeedsOfLongRun = 2'000;
 
-enum class CoveredWorld : uint8_t { kCluster, kTiered };  // the latter's counters contain "tier: "
-
 // The required counters that are absent from `counters` or 0, sorted.
-std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters,
-                                       CoveredWorld world = CoveredWorld::kCluster);
+std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters);
 
 }  // namespace moldau::sim

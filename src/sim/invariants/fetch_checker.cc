@@ -24,7 +24,7 @@ struct OffsetRange {
 
 // The results that a replica could have given for one position during some time.
 struct PossibleResults {
-  bool unknown = false;       // its log was unreadable for a part of that time
+  bool unknown = false;       // its log was unreadable, or the offset remote, for a part of that time
   bool error = false;         // at some moment
   bool success = false;       // likewise; the ranges cover those moments
   bool out_of_range = false;  // the offset was outside the log; this alone does not end a wait
@@ -49,6 +49,7 @@ void add_state(PossibleResults& possible, const ObservedFetch& fetch, const Obse
     possible.error = possible.out_of_range = true;
     return;
   }
+  if (position.offset < state.local_start) possible.unknown = true;       // HistoryReader checks remote reads
   if (state.role == Role::kFollower && has_epoch) possible.error = true;  // its epoch is not recorded
   possible.success = true;
   possible.log_start.add(state.log_start);

@@ -17,6 +17,7 @@ class ImageLedger {
   bool look(int node, uint64_t incarnation, const MetadataFollower& follower);
   // Null: none was ever seen.
   const ClusterImage* newest() const { return images_.empty() ? nullptr : &images_.rbegin()->second; }
+  const std::map<Offset, ClusterImage>& all() const { return images_; }
   Offset newest_offset() const { return images_.empty() ? Offset(-1) : images_.rbegin()->first; }
 
  private:

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
-#include "sim/invariants/rare_events.h"
+#include "sim/invariants/allowances.h"
 
 namespace moldau::sim {
 
 void PartitionLedger::violate(std::string_view invariant, BrokerId broker, const std::string& text) {
+  if (broker == victim_) return;
   report_.violate(invariant, fmt::format("{} on broker {}: {}", name_, broker.value, text));
 }
 
@@ -39,6 +41,8 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   const ShadowBatch* kept = sight.partition == &partition ? nullptr : must_recover(sight, disk);
   sight.detached = log.truncation_unfinished();
   sight.fenced = log.fenced();
+  const int64_t synced_before = std::exchange(sight.synced_end, log.synced_end().value);
+  if (sight.directory != log.directory()) sight.directory = log.directory();
   if (is_unchanged(sight, partition)) return false;
   sight.outdated = false;
   sight.power_losses = disk.power_losses();
@@ -48,7 +52,23 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
                                .high_watermark = sight.high_watermark,
                                .stable = sight.stable,
                                .log_end = sight.log_end};
-  if (sight.partition != &partition) sight.shadow = {};  // opened, maybe after a crash
+  const bool opened = sight.partition != &partition;  // maybe after a crash
+  // A raised epoch makes the next batch look stale, unless that one is known to be durable.
+  const bool behind_damage =
+      sight.shadow.is_damaged(log.log_end().value - 1) && log.log_end().value >= synced_before;
+  if (behind_damage) kept = nullptr;
+  if (opened && log.log_end().value < sight.log_end &&
+      (behind_damage || sight.shadow.is_damaged(log.log_end().value))) {
+    allow(rare_, Allowance::kDamagedTail);
+    sight.refetches_until = sight.log_end;
+  }
+  if (log.log_end().value >= sight.refetches_until) sight.refetches_until = 0;
+  if (opened || log.log_end().value < sight.log_end || log.local_start().value > sight.log_end)
+    forgotten_below_ =
+        std::max({forgotten_below_, log.local_start() > log.log_start() ? log.local_start().value : 0,
+                  sight.shadow.damaged_end()});
+  if (opened) sight.shadow.reopen();
+  sight.disk = &disk;
   sight.partition = &partition;
   sight.memory = seen;
   sight.leads = partition.leads();
@@ -62,7 +82,12 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   sight.local_start = log.local_start().value;
   const bool log_changed = before.partition != &partition || sight.log_end != log.log_end().value;
   sight.log_end = log.log_end().value;
-  const auto change = reads_files_ ? sight.shadow.follow(log, disk, cleaned_below_) : ReplicaShadow::Change{};
+  if (broker == victim_) {
+    sight.shadow.follow_offsets(log);
+    check_leader(broker, before, sight, partition);
+    return true;
+  }
+  const auto change = sight.shadow.follow(log, disk, cleaned_below_);
   if (kept && !has(sight, *kept))
     violate("recovery", broker,
             fmt::format("its disk had the committed offset {}, and after a restart its log ends at {}",
@@ -77,6 +102,13 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   if (!sight.leads && sight.high_watermark != before.high_watermark)
     check_follower_shows_committed(broker, sight);
   return true;
+}
+
+void PartitionLedger::look_at_replaced(const Partition& partition) {
+  if (partition.high_watermark().value <= committed_end()) return;
+  commit(victim_,
+         {.epoch = partition.leader()->epoch().value, .high_watermark = partition.high_watermark().value},
+         partition);
 }
 
 // I6: what lies below any replica's high watermark is committed.
@@ -168,7 +200,7 @@ void PartitionLedger::check_offsets(BrokerId broker, const ReplicaSight& before,
 
 // I8: the epochs' beginnings are those of the records; a leader's own may have none yet.
 void PartitionLedger::check_epochs(BrokerId broker, const ReplicaShadow& shadow, Log& log) {
-  const Offset from(std::max(shadow.start(), cleaned_below_));
+  const Offset from(std::max({shadow.start(), cleaned_below_, shadow.damaged_end()}));
   if (from.value >= shadow.end()) return;
   std::vector<EpochEntry> expected;
   for (const ReplicaShadow::Epoch& e : shadow.epochs())
@@ -209,7 +241,8 @@ void PartitionLedger::check_producers(BrokerId broker, const ReplicaShadow& shad
   }
   for (const auto& [id, last] : expected) {
     const ProducerEntry* entry = log.producers().find(ProducerId(id));
-    if (!entry) continue;                                                           // expired
+    if (!entry) continue;                          // expired
+    if (shadow.is_damaged(last.offset)) continue;  // Allowance::kForgottenBatch
     if (last.offset < cleaned_below_ && entry->epoch.value > last.epoch) continue;  // its marker is gone
     const ProducerBatch* batch = entry->last_batch();
     if (entry->epoch.value != last.epoch || !batch || batch->last_sequence != last.sequence ||
@@ -241,13 +274,24 @@ void PartitionLedger::check_leader(BrokerId broker, const ReplicaSight& before, 
     commit(broker, now, partition);
 }
 
-void PartitionLedger::commit(BrokerId broker, const ReplicaSight& leader, const Partition&) {
+// Below the victim's high watermark, only what another replica has counts as committed.
+const ReplicaSight* PartitionLedger::intact_copy_of(const ReplicaSight& victim, const Log& log) const {
+  const int64_t last = victim.high_watermark - 1;
+  for (const auto& [id, sight] : replicas_)
+    if (const ShadowBatch* batch = sight.shadow.find(last);
+        batch && log.leader_epochs().epoch_for_offset(Offset(last)) == LeaderEpoch(batch->epoch))
+      return &sight;
+  return nullptr;
+}
+
+void PartitionLedger::commit(BrokerId broker, const ReplicaSight& leader, const Partition& partition) {
   if (leader.epoch < lossy_epoch_) {  // it does not know yet that an unclean election has replaced it
     lost_from_ = std::min(lost_from_, committed_end_of(leader));
     return;
   }
-  if (!reads_files_) unread_end_ = leader.high_watermark;
-  const auto& batches = leader.shadow.batches();
+  const ReplicaSight* holder = broker == victim_ ? intact_copy_of(leader, partition.log()) : &leader;
+  if (!holder) return;
+  const auto& batches = holder->shadow.batches();
   auto at = std::ranges::lower_bound(batches, committed_end(), {}, &ShadowBatch::last);
   for (; at != batches.end() && at->last < leader.high_watermark; ++at)
     committed_.push_back({*at, std::max(leader.epoch, committed_.empty() ? -1 : committed_.back().in_epoch)});
@@ -304,8 +348,8 @@ void PartitionLedger::check_candidates() {
   for (const ReplicaList* list : {&registration_->isr, &registration_->elr}) {
     for (size_t i = 0; i < list->size(); ++i) {
       const BrokerId id = (*list)[i];
+      if (may_lack(id, last->batch)) continue;
       const auto at = replicas_.find(id);
-      if (at != replicas_.end() && (at->second.may_have_lost || has(at->second, last->batch))) continue;
       violate(
           "I4", id,
           fmt::format("it may be elected without the committed offset {} of epoch {}; its log ends at {}",
@@ -319,9 +363,8 @@ void PartitionLedger::check_members(const ShadowBatch& last_committed) {
   int lacking = 0;
   for (const int32_t replica : registration_->replicas.raw()) {
     const BrokerId id(replica);
-    if (!registration_->is_member(id)) continue;
+    if (!registration_->is_member(id) || may_lack(id, last_committed)) continue;
     const auto at = replicas_.find(id);
-    if (at != replicas_.end() && (at->second.may_have_lost || has(at->second, last_committed))) continue;
     if (registration_->is_clean_member(id) && ++lacking > registration_->slack)
       violate("Q2", id,
               fmt::format("{} clean members lack the committed offset {}, with slack {}", lacking,
@@ -395,6 +438,7 @@ void PartitionLedger::registered_again(BrokerId broker) {
 bool PartitionLedger::same_logs(const std::vector<BrokerId>& brokers) const {
   const ReplicaSight* first = nullptr;
   for (const BrokerId id : brokers) {
+    if (id == victim_) continue;
     const auto at = replicas_.find(id);
     if (at == replicas_.end()) return false;
     const ReplicaSight& sight = at->second;

@@ -22,11 +22,14 @@ struct ReplicaSight {
   const Partition* partition = nullptr;  // to know a new one by; not followed
   std::weak_ptr<Partition> memory;       // its; so that no other one gets the address
   ReplicaShadow shadow;
+  const SimFileSystem* disk = nullptr;
+  std::string directory;
   bool leads = false;
   int32_t epoch = -1;
   int64_t high_watermark = -1;
   int64_t stable = -1;
   int64_t recovery_point = -1;
+  int64_t synced_end = -1;
   int64_t epoch_entries = 0;
   int64_t log_start = -1;
   int64_t local_start = -1;
@@ -39,6 +42,7 @@ struct ReplicaSight {
   bool detached = false;        // its log is being truncated
   bool may_be_deleted = false;  // it lost its disk or its assignment, and has not joined the ISR since
   int64_t power_losses = 0;     // of its disk so far
+  int64_t refetches_until = 0;  // recovery has cut off its damaged tail, which ended there
 };
 
 class PartitionLedger {
@@ -48,15 +52,22 @@ class PartitionLedger {
     int32_t in_epoch = 0;  // the leader's that said so
   };
 
-  PartitionLedger(std::string name, InvariantReport& report, RareEvents& rare, bool reads_files)
-      : name_(std::move(name)), report_(report), rare_(rare), reads_files_(reads_files) {}
+  // The ledger does not read the files of `victim`, and holds it to no invariant.
+  PartitionLedger(std::string name, InvariantReport& report, RareEvents& rare, BrokerId victim)
+      : name_(std::move(name)), report_(report), rare_(rare), victim_(victim) {}
 
   // After an event of that broker. True if the replica has changed.
   bool look(BrokerId broker, const std::shared_ptr<Partition>& seen, const SimFileSystem& disk);
+  // After an event of a replaced process of the victim that still leads, and so may commit records.
+  void look_at_replaced(const Partition& partition);
   // The newest that the metadata log says.
   void registered(const PartitionRegistration& registration);
   void lost_power(BrokerId broker);
   void lost_disk(BrokerId broker);
+  void damaged(BrokerId broker, int64_t first, int64_t last) {
+    replicas_.at(broker).shadow.note_damage(first, last);
+  }
+  void repaired(BrokerId broker) { replicas_.at(broker).shadow.note_repair(); }
   // Before registered(). If this is an unclean election, checks the invariant "best log". With `may_lose`, the records that the
   // new leader lacks then stop being committed.
   void check_election(const PartitionRegistration& next, const std::function<bool(BrokerId)>& could_report,
@@ -67,14 +78,19 @@ class PartitionLedger {
 
   // Another replica, which stays assigned, certainly has all committed records.
   bool has_copy_besides(BrokerId broker) const;
+  // An election by log ends would prefer a replica that has a later epoch and lacks committed records.
+  bool has_diverged_log() const;
   bool has_lost_records() const { return lost_from_ != kNoLoss; }
+  int64_t cleaned_below() const { return cleaned_below_; }
+  int64_t lost_from() const { return lost_from_; }
+  // Whether a replica has rebuilt its producer state without that committed batch, which was remote or damaged.
+  bool may_have_forgotten(int64_t producer, int32_t last_sequence) const;
+  bool ends_in_abort(const ShadowBatch& batch) const;  // or its transaction is still open
   int32_t lossy_epoch() const { return lossy_epoch_; }
   const std::deque<Committed>& committed() const { return committed_; }
   const ShadowBatch* committed_at(int64_t offset) const;  // null: none
   const std::string& name() const { return name_; }
-  int64_t committed_end() const {
-    return committed_.empty() ? unread_end_ : committed_.back().batch.last + 1;
-  }
+  int64_t committed_end() const { return committed_.empty() ? 0 : committed_.back().batch.last + 1; }
   const std::map<BrokerId, ReplicaSight>& replicas() const { return replicas_; }
   const std::optional<PartitionRegistration>& registration() const { return registration_; }
   // In the end: the replica is equal to the leader's, byte by byte.
@@ -106,6 +122,8 @@ class PartitionLedger {
   int64_t committed_end_of(const ReplicaSight& sight) const;
   // The last batch that the replica must still have when it opens its log again; null: none.
   const ShadowBatch* must_recover(const ReplicaSight& sight, const SimFileSystem& disk) const;
+  bool may_lack(BrokerId broker, const ShadowBatch& batch) const;  // or has it
+  const ReplicaSight* intact_copy_of(const ReplicaSight& victim, const Log& log) const;
   bool has(const ReplicaSight& sight, const ShadowBatch& batch) const;
   void check_completeness(BrokerId broker, const ReplicaSight& leader);
   void check_candidates();
@@ -117,14 +135,14 @@ class PartitionLedger {
   const std::string name_;
   InvariantReport& report_;
   RareEvents& rare_;
-  const bool reads_files_;  // otherwise it knows no batches
-  int64_t unread_end_ = 0;  // and this is the highest high watermark
+  const BrokerId victim_;
   std::map<BrokerId, ReplicaSight> replicas_;
   std::map<int32_t, BrokerId> leaders_;  // by epoch
   std::map<std::pair<int64_t, int32_t>, Known> known_;
   std::deque<Committed> committed_;
   std::optional<PartitionRegistration> registration_;
   int64_t cleaned_below_ = 0;    // compaction may have removed or rewritten batches below this offset
+  int64_t forgotten_below_ = 0;  // see may_have_forgotten()
   int32_t lossy_epoch_ = -1;     // of the last election that was allowed to lose records
   int64_t lost_from_ = kNoLoss;  // the lowest offset that such an election has lost
 };

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "sim/invariants/allowances.h"
 #include "sim/invariants/partition_ledger.h"
-#include "sim/invariants/rare_events.h"
 
 namespace moldau::sim {
 namespace {
@@ -30,8 +30,41 @@ int64_t PartitionLedger::committed_end_of(const ReplicaSight& sight) const {
 const ShadowBatch* PartitionLedger::must_recover(const ReplicaSight& sight, const SimFileSystem& disk) const {
   if (sight.detached || sight.fenced || sight.may_be_deleted) return nullptr;
   const bool lost_page_cache = disk.power_losses() != sight.power_losses;
-  const ShadowBatch* last = last_committed_of(sight, lost_page_cache ? sight.recovery_point : sight.log_end);
+  int64_t end = lost_page_cache ? sight.synced_end : sight.log_end;
+  while (sight.shadow.is_damaged(end - 1)) --end;  // Allowance::kDamagedTail
+  const ShadowBatch* last = last_committed_of(sight, end);
+  // Of two last batches that overlap, either may be the one that has moved.
+  if (last && (sight.shadow.is_damaged(last->base - 1) || sight.shadow.is_damaged(last->last)))
+    return nullptr;
   return last && sight.shadow.find(last->last) ? last : nullptr;
+}
+
+bool PartitionLedger::may_lack(BrokerId broker, const ShadowBatch& batch) const {
+  if (broker == victim_) return true;
+  const auto at = replicas_.find(broker);
+  return at != replicas_.end() &&
+         (at->second.may_have_lost || at->second.refetches_until > 0 || has(at->second, batch));
+}
+
+bool PartitionLedger::may_have_forgotten(int64_t producer, int32_t last_sequence) const {
+  return std::ranges::any_of(committed_, [&](const Committed& each) {
+    return each.batch.producer == producer && each.batch.last_sequence == last_sequence &&
+           each.batch.base < forgotten_below_;
+  });
+}
+
+bool PartitionLedger::ends_in_abort(const ShadowBatch& batch) const {
+  if (!batch.transactional) return false;
+  for (const auto& [later, in_epoch] : committed_)
+    if (later.base > batch.last && later.control && later.producer == batch.producer) return later.aborts;
+  return true;
+}
+
+bool PartitionLedger::has_diverged_log() const {
+  return !committed_.empty() && std::ranges::any_of(replicas_, [&](const auto& replica) {
+    const ShadowBatch& last = committed_.back().batch;
+    return last_epoch_of(replica.second) > last.epoch && !has(replica.second, last);
+  });
 }
 
 void PartitionLedger::lost_disk(BrokerId broker) {
@@ -41,10 +74,10 @@ void PartitionLedger::lost_disk(BrokerId broker) {
 
 bool PartitionLedger::has_copy_besides(BrokerId broker) const {
   if (!registration_ || committed_.empty()) return true;
-  // An election would prefer a diverged log with a later epoch to that copy.
-  for (const auto& [id, sight] : replicas_)
-    if (last_epoch_of(sight) > committed_.back().batch.epoch && !has(sight, committed_.back().batch))
-      return false;
+  if (has_diverged_log()) {
+    allow(rare_, Allowance::kDivergedLog);
+    return false;
+  }
   return std::ranges::any_of(replicas_, [&](const auto& replica) {
     const auto& [id, sight] = replica;
     return id != broker && !sight.outdated && !sight.may_be_deleted &&
@@ -61,14 +94,19 @@ void PartitionLedger::check_election(const PartitionRegistration& next,
   if (may_lose) lossy_epoch_ = next.leader_epoch.value;
   const ReplicaSight& winner = replicas_[next.leader];
   // A missing log is created only after the election.
-  const int64_t kept = winner.outdated && winner.may_be_deleted ? 0 : committed_end_of(winner);
+  const bool is_wiped = winner.outdated && winner.may_be_deleted;
+  const int64_t kept = is_wiped ? 0 : committed_end_of(winner);
   if (kept == committed_end()) return rare_.met("an unclean election kept all records");
   for (const auto& [id, sight] : replicas_) {
-    if (!next.replicas.contains(id) || sight.outdated || committed_end_of(sight) <= kept || !could_report(id))
+    if (is_wiped && !could_report(next.leader)) break;  // it has lost its disk after its report
+    if (!next.replicas.contains(id) || id == victim_ || sight.outdated || committed_end_of(sight) <= kept ||
+        !could_report(id))
       continue;
     // No report can show that an older epoch's records were committed after a later epoch had diverged from them.
-    if (!registration_->is_member(id) && last_epoch_of(replicas_.at(next.leader)) > last_epoch_of(sight))
+    if (!registration_->is_member(id) && last_epoch_of(replicas_.at(next.leader)) > last_epoch_of(sight)) {
+      allow(rare_, Allowance::kDivergedLog);
       continue;
+    }
     return violate(
         "best log", next.leader,
         fmt::format(

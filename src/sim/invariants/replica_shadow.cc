@@ -4,7 +4,7 @@
 #include <array>
 
 #include "log/state/segment_names.h"
-#include "record/batch_header.h"
+#include "record/batch_walk.h"
 
 namespace moldau::sim {
 namespace {
@@ -57,20 +57,74 @@ void ReplicaShadow::pop_front() {
     epochs_.front().first = batches_.front().base;
 }
 
+void ReplicaShadow::note_damage(int64_t first, int64_t last) {
+  damaged_.emplace_back(first, last);
+}
+
+bool ReplicaShadow::is_damaged(int64_t offset) const {
+  return std::ranges::any_of(
+      damaged_, [&](const auto& range) { return range.first <= offset && offset <= range.second; });
+}
+
+int64_t ReplicaShadow::damaged_end() const {
+  int64_t end = 0;
+  for (const auto& [first, last] : damaged_) end = std::max(end, last + 1);
+  return end;
+}
+
+void ReplicaShadow::reopen() {
+  const int64_t kept = damaged_end();
+  while (!batches_.empty() && batches_.back().base >= kept) pop_back();
+  if (!batches_.empty()) batches_.back().segment = -1;  // its position is unknown
+}
+
+// Of the intact batches from `offset` on that end the file. A known checksum, or the order, exposes a raised base offset.
+int64_t ReplicaShadow::position_behind_damage(const PagedBytes& file, int64_t offset) const {
+  std::vector<uint8_t> bytes(static_cast<size_t>(file.size()));
+  file.read(0, bytes);
+  size_t begin = 0;
+  int64_t previous_last = -1;
+  for (size_t at = 0; at < bytes.size();) {
+    const NextBatch next = BatchWalk(Bytes(bytes).subspan(at)).next();
+    const bool intact = next.what == BatchFound::kBatch;
+    const int64_t base = intact ? next.header().base_offset().value : -1,
+                  last = intact ? next.last_offset().value : -1;
+    if (base <= previous_last) begin = at;
+    const bool has_moved =
+        intact && base != std::max(offset, previous_last + 1) &&
+        std::ranges::find(batches_, next.header().crc(), &ShadowBatch::crc) != batches_.end();
+    at += intact ? next.size : 1;
+    previous_last = last;
+    if (last < offset || last >= end_ || has_moved) begin = at;
+  }
+  return static_cast<int64_t>(begin);
+}
+
+void ReplicaShadow::follow_offsets(const Log& log) {
+  log_start_ = log.log_start().value;
+  start_ = log.local_start().value;
+  end_ = log.log_end().value;
+  if (log_start_ < start_) tiered_epochs_ = log.leader_epochs();
+}
+
 ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem& disk,
                                             int64_t cleaned_below) {
   Change change;
-  // A restarted log begins where its last checkpoint says: earlier than before, maybe.
-  if (log.local_start().value < start_) batches_.clear(), epochs_.clear();
-  log_start_ = log.log_start().value;
-  start_ = log.local_start().value;
-  if (log_start_ < start_) tiered_epochs_ = log.leader_epochs();
-  const int64_t log_end = log.log_end().value;
+  const int64_t old_start = start_;
+  follow_offsets(log);
+  const int64_t log_end = end_;
   while (!batches_.empty() && batches_.back().last >= log_end) pop_back(), change.truncated = true;
+  std::erase_if(damaged_, [&](auto& range) {
+    range.second = std::min(range.second, log_end - 1);
+    return range.second < range.first;
+  });
+  // A restarted log begins where its last checkpoint says: earlier than before, maybe.
+  if (start_ < old_start && damaged_.empty()) batches_.clear(), epochs_.clear();
+  if (start_ < old_start && !damaged_.empty())
+    start_ = std::min(old_start, log_end), tiered_epochs_ = log.leader_epochs();
   while (!batches_.empty() && batches_.front().last < start_) pop_front();
   change.first_new = batches_.size();
   const int64_t had = batches_.empty() ? -1 : batches_.back().last + 1;
-  end_ = log_end;
   if (had == log_end || log_end == start_) return change;
   const std::vector<Log::SegmentInfo> segments = log.segments();
   for (size_t i = 0; i < segments.size(); ++i) {
@@ -87,6 +141,8 @@ ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem&
       change.damaged = true;
       return change;
     }
+    if (!is_last_known && segment.base.value < damaged_end())
+      position = position_behind_damage(*bytes, std::max(start_, had));
     while (position < segment.size) {
       std::array<uint8_t, kBatchHeaderSize> header;
       if (bytes->read(position, header) < header.size()) {

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <deque>
+#include <vector>
 
 #include "log/log.h"
 #include "sim/sim_file_system.h"
@@ -39,6 +40,17 @@ class ReplicaShadow {
   // Offsets below `cleaned_below` may be missing.
   Change follow(const Log& log, const SimFileSystem& disk, int64_t cleaned_below);
 
+  // The same without reading any file: it then has no batches.
+  void follow_offsets(const Log& log);
+  // The log was opened again, so its files are read again.
+  void reopen();
+
+  // The simulator has damaged these offsets. Until the repair, the batches up to them stay as they were read before.
+  void note_damage(int64_t first, int64_t last);
+  void note_repair() { damaged_.clear(); }
+  bool is_damaged(int64_t offset) const;
+  int64_t damaged_end() const;  // 0: nothing is damaged
+
   const std::deque<ShadowBatch>& batches() const { return batches_; }
   struct Epoch {
     int32_t epoch = 0;
@@ -57,9 +69,11 @@ class ReplicaShadow {
   void push(const ShadowBatch& batch);
   void pop_back();
   void pop_front();
+  int64_t position_behind_damage(const PagedBytes& file, int64_t offset) const;
 
   std::deque<ShadowBatch> batches_;
   std::deque<Epoch> epochs_;
+  std::vector<std::pair<int64_t, int64_t>> damaged_;  // first and last offsets
   LeaderEpochs tiered_epochs_;
   int64_t log_start_ = 0;
   int64_t start_ = 0;

@@ -10,7 +10,8 @@ namespace {
 
 ReplicaState state_of(const Partition& partition) {
   using Role = ReplicaState::Role;
-  if (!partition.has_log() || partition.paused() || partition.log().fenced())
+  if (!partition.has_log() || partition.paused() || partition.log().fenced() ||
+      partition.log().damage().any())
     return {.role = Role::kUnreadable};
   const Log& log = partition.log();
   const Offset high_watermark = partition.high_watermark();
@@ -20,7 +21,8 @@ ReplicaState state_of(const Partition& partition) {
           .log_start = log.log_start().value,
           .last_stable = log.last_stable_offset(high_watermark).value,
           .high_watermark = high_watermark.value,
-          .log_end = log.log_end().value};
+          .log_end = log.log_end().value,
+          .local_start = log.local_start().value};
 }
 
 template <class Visit>

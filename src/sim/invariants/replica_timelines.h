@@ -25,7 +25,7 @@ struct PartitionName {
 struct ReplicaState {
   enum class Role : uint8_t {
     kAbsent,
-    kUnreadable,  // its log is being truncated or moved, or has failed
+    kUnreadable,  // its log is being truncated or moved, is damaged, or has failed
     kFollower,
     kLeader,
   };
@@ -36,6 +36,7 @@ struct ReplicaState {
   int64_t last_stable = -1;
   int64_t high_watermark = -1;
   int64_t log_end = -1;
+  int64_t local_start = -1;
   bool operator==(const ReplicaState&) const = default;
 };
 

@@ -1,5 +1,7 @@
 // SeedHooks: draws one seed's internal limits and counts the rare paths that it reaches. It is installed while it exists.
 #pragma once
+#include <functional>
+
 #include "base/simulation_hooks.h"
 #include "sim/invariants/rare_events.h"
 
@@ -15,6 +17,11 @@ class SeedHooks final : public SimulationHooks {
 
   int64_t limit(std::string_view name, int64_t normal, int64_t least) override;
   void reached(std::string_view path) override { rare_.met(counter_of(path)); }
+  void acquired(int32_t partition, int64_t first, int64_t last) override {
+    if (on_acquired) on_acquired(partition, first, last);
+  }
+
+  std::function<void(int32_t partition, int64_t first, int64_t last)> on_acquired;
 
   static std::string counter_of(std::string_view path) { return "path: " + std::string(path); }
 

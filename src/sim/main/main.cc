@@ -1,7 +1,7 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage|tiered|power|sweep] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|sweep|FEATURE] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
 // simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
-// WITH skips the seeds of WORLD=cluster whose plan does not mention the text, such as "shares".
+// A feature (sim/cluster/features.cc) is WORLD=cluster with that draw forced. WITH skips the seeds of those worlds whose plan does not mention the text, such as "shares".
 // moldau_sim_run HISTORY=file: checks the histories in that file (sim/history/history_text.h).
 #include <chrono>
 #include <csignal>
@@ -19,15 +19,14 @@
 #include "sim/cluster/single_node_run.h"
 #include "sim/history/history_checker.h"
 #include "sim/history/history_text.h"
+#include "sim/invariants/allowances.h"
 #include "sim/invariants/coverage.h"
-#include "sim/power/power_run.h"
 #include "sim/search/quorum_search.h"
 #include "sim/seed_jobs.h"
 #include "sim/whole/cluster_run.h"
-#include "sim/whole/damage_run.h"
+#include "sim/whole/power_sweep.h"
 #include "sim/whole/scenarios.h"
 #include "sim/whole/start_run.h"
-#include "sim/whole/tiered_run.h"
 
 namespace {
 
@@ -82,9 +81,9 @@ Command parse(int argc, char** argv) {
       command.from = number;
     else if (key == "JOBS")
       command.jobs = static_cast<int>(number);
-    else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node" ||
-                                value == "search" || value == "scenario" || value == "damage" ||
-                                value == "tiered" || value == "power" || value == "sweep"))
+    else if (key == "WORLD" &&
+             (value == "cluster" || value == "start" || value == "node" || value == "search" ||
+              value == "scenario" || value == "sweep" || feature_named(value)))
       command.world = value;
     else if (key == "HISTORY" && !value.empty())
       command.history = value;
@@ -99,7 +98,8 @@ Command parse(int argc, char** argv) {
     else if (key != "MINUTES" || !command.time_limit)
       command.valid = false;
   }
-  if (!command.with.empty() && command.world != "cluster") command.valid = false;
+  if (!command.with.empty() && command.world != "cluster" && !feature_named(command.world))
+    command.valid = false;
   return command;
 }
 
@@ -133,12 +133,9 @@ Outcome run(const Command& command, uint64_t seed) {
     if (!outcome.violations.empty()) outcome.failure = "node";
     return outcome;
   }
-  const ClusterRunOptions options{seed, command.print_log, command.print_trace};
+  const ClusterRunOptions options{seed, command.print_log, command.print_trace, feature_named(command.world)};
   ClusterRunResult result = command.world == "start"      ? run_start(options)
                             : command.world == "scenario" ? run_scenario(options)
-                            : command.world == "damage"   ? run_damage(options)
-                            : command.world == "tiered"   ? run_tiered(options)
-                            : command.world == "power"    ? run_power(options)
                             : command.world == "sweep"    ? run_power_sweep(options)
                                                           : run_cluster(options);
   outcome.trace_hash = result.trace_hash;
@@ -152,7 +149,8 @@ Outcome run(const Command& command, uint64_t seed) {
 }
 
 SeedReport run_and_tell(const Command& command, uint64_t seed) {
-  if (!command.with.empty() && describe_cluster_seed(seed).find(command.with) == std::string::npos)
+  if (!command.with.empty() &&
+      !describe_cluster_seed({.seed = seed, .forced = feature_named(command.world)}).contains(command.with))
     return {.counters = {{kSkippedSeeds, 1}}};
   running_seed = seed;
   Outcome outcome = run(command, seed);
@@ -186,6 +184,26 @@ SeedReport run_all(const Command& command) {
   return all;
 }
 
+// Prints the allowances and the pairs of features. Returns what fails the run, for its last line; empty if nothing does.
+std::string check_long_run(const SeedReport& all, uint64_t seeds) {
+  for (const std::string_view name : kAllowanceNames) {
+    const std::string counter = std::string(kAllowancePrefix).append(name);
+    const auto used = all.counters.find(counter);
+    std::printf("%-44s %lld\n", counter.c_str(),
+                used == all.counters.end() ? 0LL : static_cast<long long>(used->second));
+  }
+  std::string failures;
+  const auto missed = seeds >= kSeedsOfLongRun ? never_reached(all.counters) : std::vector<std::string>();
+  for (const std::string& name : missed) std::printf("never reached: %s\n", name.c_str());
+  if (!missed.empty()) failures += ", " + std::to_string(missed.size()) + " rare paths never reached";
+  const PairCoverage pairs = pair_coverage(all.counters);
+  const auto unmet = static_cast<int>(pairs.never_met.size());
+  for (const std::string& pair : pairs.never_met) std::printf("never met: %s\n", pair.c_str());
+  std::printf("%d of %d permitted pairs met\n", pairs.permitted - unmet, pairs.permitted);
+  if (unmet > 0) failures += ", " + std::to_string(unmet) + " pairs never met";
+  return failures;
+}
+
 int check_history_file(const std::string& path) try {
   std::ifstream file(path);
   size_t events = 0, faults = 0;
@@ -211,7 +229,8 @@ int main(int argc, char** argv) {
   if (!command.valid)
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
-                        "[WORLD=cluster|start|node|search|scenario|damage|tiered|power|sweep] "
+                        "[WORLD=cluster|start|node|search|scenario|sweep|damage|tiered|power|directories|"
+                        "recovery|victim] "
                         "[WITH=text] [LOG=1] [TRACE=1] | HISTORY=file\n"),
            2;
   if (!command.history.empty()) return check_history_file(command.history);
@@ -224,22 +243,20 @@ int main(int argc, char** argv) {
   const auto began = std::chrono::steady_clock::now();
   const SeedReport all = run_all(command);
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+  const unsigned long long first = command.from, seeds = command.time_limit ? all.seeds : command.seeds;
+  const bool is_long = command.world == "cluster" && command.bug == 0 && command.with.empty() &&
+                       (command.time_limit || seeds >= kSeedsOfLongRun);
   for (const auto& [name, count] : all.counters)
-    std::printf("%-44s %lld\n", name.c_str(), static_cast<long long>(count));
+    if (!name.starts_with(kPairPrefix) && !(is_long && name.starts_with(kAllowancePrefix)))
+      std::printf("%-44s %lld\n", name.c_str(), static_cast<long long>(count));
   std::string by_name;
   for (const auto& [name, count] : all.failures)
     by_name += (by_name.empty() ? " (" : ", ") + name + ": " + std::to_string(count);
   if (!by_name.empty()) by_name += ")";
-  const unsigned long long first = command.from, seeds = command.time_limit ? all.seeds : command.seeds;
   if (const auto skipped = all.counters.find(kSkippedSeeds); skipped != all.counters.end())
     by_name += ", " + std::to_string(skipped->second) + " skipped";
-  std::vector<std::string> missed;
-  const bool tiered = command.world == "tiered";
-  if ((tiered || command.world == "cluster") && command.bug == 0 && command.with.empty() &&
-      seeds >= kSeedsOfLongRun)
-    missed = never_reached(all.counters, tiered ? CoveredWorld::kTiered : CoveredWorld::kCluster);
-  for (const std::string& name : missed) std::printf("never reached: %s\n", name.c_str());
-  if (!missed.empty()) by_name += ", " + std::to_string(missed.size()) + " rare paths never reached";
+  const std::string missed = is_long ? check_long_run(all, seeds) : "";
+  by_name += missed;
   if (command.time_limit)
     std::printf("seeds %llu to %llu; again: FROM=%llu SEEDS=%llu\n", first, first + seeds - 1, first, seeds);
   std::printf("%llu seeds, %llu failed%s, %.1f s\n", seeds, static_cast<unsigned long long>(all.failed),

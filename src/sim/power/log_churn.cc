@@ -10,26 +10,20 @@
 
 namespace moldau::sim {
 
-LogChurn::LogChurn(ClusterWorld& cluster)
-    : plan_(cluster.plan()),
-      clients_{.runtime = cluster.client().runtime(),
-               .lane = *cluster.client().runtime().lanes().front(),
-               .prng = cluster.world().workload(),
-               .brokers = cluster.brokers(),
-               .report = cluster.report(),
-               .rare = cluster.rare()},
-      first_topic_(ClusterAdmin::topic(0)) {}
+LogChurn::LogChurn(const ClientWorld& clients, const ClusterPlan& plan)
+    : plan_(plan), clients_(clients), first_topic_(ClusterAdmin::topic(0)), log_dirs_(plan.log_dirs()) {}
 
-void LogChurn::start() {
+void LogChurn::create_topic() {
   has_records_ = false;
   ensure_topic(client_, {kChurnedTopic, 1, 3, plan_.topic_configs}, [this] { next(); });
 }
 
 void LogChurn::next() {
-  client_.pause(150, [this] {
+  client_.pause(plan_.outages ? 150 : 400, [this] {
+    if (stopped_) return;
     Prng& prng = clients_.prng;
-    if (plan_.peril == DiskPeril::kAnyLoss && prng.chance(15)) return switch_syncing();
-    if (plan_.node_configs.contains("log.dirs") && prng.chance(15)) return move_replica();
+    if (plan_.outages && plan_.peril == DiskPeril::kAnyLoss && prng.chance(15)) return switch_syncing();
+    if (plan_.directories && prng.chance(15)) return move_replica();
     has_records_&& prng.chance(12) ? delete_topic() : produce();
   });
 }
@@ -50,7 +44,8 @@ void LogChurn::produce() {
                [this](const protocol::ProduceResponse* response) {
                  const auto* result =
                      response ? &response->responses.at(0).partition_responses.at(0) : nullptr;
-                 if (error_in(result) != ErrorCode::kNone) return client_.back_off([this] { start(); });
+                 if (error_in(result) != ErrorCode::kNone)
+                   return client_.back_off([this] { create_topic(); });
                  has_records_ = true;
                  next();
                });
@@ -61,20 +56,19 @@ void LogChurn::delete_topic() {
   request.timeout_ms = 1000;
   request.topics.emplace_back().name = kChurnedTopic;
   client_.send({}, request, 6, [this](const protocol::DeleteTopicsResponse* response) {
-    if (response && response->responses.at(0).error_code == 0)
-      clients_.rare.met("power: a topic is replaced");
-    start();
+    if (response && response->responses.at(0).error_code == 0) clients_.rare.met("a topic was created again");
+    create_topic();
   });
 }
 
 void LogChurn::move_replica() {
   protocol::AlterReplicaLogDirsRequest request;
   auto& directory = request.dirs.emplace_back();
-  directory.path = kPowerLogDirs.at(clients_.prng.below(kPowerLogDirs.size()));
+  directory.path = log_dirs_.at(clients_.prng.below(log_dirs_.size()));
   directory.topics = {{first_topic_, {0}}, {kChurnedTopic, {0}}};
   client_.send({}, request, 2, [this](const protocol::AlterReplicaLogDirsResponse* response) {
     if (response && response->results.at(0).partitions.at(0).error_code == 0)
-      clients_.rare.met("power: a move is accepted");
+      clients_.rare.met("a move to another directory");
     next();
   });
 }

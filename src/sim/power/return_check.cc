@@ -15,10 +15,8 @@ bool is_same_batch(const ShadowBatch* found, const ShadowBatch& batch) {
 }  // namespace
 
 ReturnCheck::ReturnCheck(ClusterWorld& cluster) : cluster_(cluster) {
-  cluster.invariants().observe_replicas(
-      [this](BrokerId broker, const Partition& partition, const SimFileSystem&) {
-        look(broker, partition.identity().id);
-      });
+  cluster.invariants().observe_replicas(lifetime_.guard(
+      [this](BrokerId broker, const Partition& partition) { look(broker, partition.identity().id); }));
 }
 
 void ReturnCheck::look(BrokerId broker, const TopicPartition& id) {

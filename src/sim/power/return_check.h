@@ -5,6 +5,7 @@
 #include <tuple>
 #include <vector>
 
+#include "io/lifetime.h"
 #include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
@@ -12,9 +13,6 @@ namespace moldau::sim {
 class ReturnCheck {
  public:
   explicit ReturnCheck(ClusterWorld& cluster);
-  ~ReturnCheck() { cluster_.invariants().observe_replicas({}); }
-  ReturnCheck(const ReturnCheck&) = delete;
-  ReturnCheck& operator=(const ReturnCheck&) = delete;
 
  private:
   struct Replica {
@@ -27,6 +25,7 @@ class ReturnCheck {
   ClusterWorld& cluster_;
   std::map<std::pair<BrokerId, TopicPartition>, Replica> replicas_;
   std::map<std::tuple<std::string, int64_t, uint32_t>, Uuid> topic_ids_;  // by partition name, offset and CRC
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau::sim

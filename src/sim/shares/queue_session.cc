@@ -109,15 +109,10 @@ void QueueSession::send(Request request, Done done) {
   request.member_id = member_;
   request.share_session_epoch = epoch_++;
   sent_ = queue_.now();
-  const int64_t written = client_.requests_written();
   client_.send(broker_, std::move(request), version_,
-               [this, written, done = std::move(done)](const typename Request::Response* response) {
+               [this, done = std::move(done)](const typename Request::Response* response) {
                  if (error_in(response) == ErrorCode::kNone)
                    return on_response(*response) ? done() : client_.back_off(done);
-                 if (std::is_same_v<Request, protocol::ShareFetchRequest> && !response &&
-                     client_.requests_written() > written)
-                   for (const auto& [partition, records] : partitions_)
-                     queue_.ledger(partition).on_fetch_lost();
                  on_session_failed(error_in(response));
                  client_.back_off(done);
                });

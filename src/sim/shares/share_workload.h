@@ -28,6 +28,9 @@ class ShareWorkload final : public Workload {
   void start() override;
   std::vector<ProgressGoal> progress_goals() const override;
   void finish(const RunUntil& run_until) override;
+  void on_acquired(int32_t partition, int64_t first, int64_t last) {
+    for (int64_t offset = first; offset <= last; ++offset) queue_.ledger(partition).on_acquired(offset);
+  }
 
  private:
   // These return false after a violation.

@@ -46,6 +46,8 @@ void StateWriter::read() {
   read_stored_state(client_, key_, LeaderEpoch(++leader_epoch_),
                     [this](ErrorCode error, const ShareState& state) {
                       last_read_error_ = error;
+                      // The state may begin with the partition's leader epoch, which a quorum recovery raises far.
+                      if (error == ErrorCode::kFencedLeaderEpoch) leader_epoch_ *= 2;
                       if (error != ErrorCode::kNone)
                         return client_.back_off([this] { client_.pause(400, [this] { read(); }); });
                       ledger_.on_read(state);

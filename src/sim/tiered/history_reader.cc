@@ -8,16 +8,6 @@
 #include "record/batch_walk.h"
 
 namespace moldau::sim {
-namespace {
-
-bool ends_in_abort(const PartitionLedger& ledger, const ShadowBatch& batch) {
-  if (!batch.transactional) return false;
-  for (const auto& [later, in_epoch] : ledger.committed())
-    if (later.base > batch.last && later.control && later.producer == batch.producer) return later.aborts;
-  return true;  // still open, so it must not be visible either
-}
-
-}  // namespace
 
 void HistoryReader::read(std::deque<Range> ranges) {
   reads_at_random_ = false;
@@ -63,7 +53,7 @@ bool HistoryReader::prepare(Range& range) {
 
 // After an election that lost records, only the leaders since then have the committed batches.
 bool HistoryReader::is_comparable() const {
-  return invariants_.image()->partition(request_.id) &&
+  return invariants_.image()->partition(request_.id) && request_.broker != invariants_.victim() &&
          (!ledger().has_lost_records() ||
           (request_.to_leader && request_.leader_epoch >= ledger().lossy_epoch()));
 }
@@ -117,7 +107,7 @@ int64_t HistoryReader::check_batches(const protocol::FetchResponse::PartitionDat
       violate("remote read", fmt::format("the batch at {} of epoch {} is not the next committed one",
                                          batch.base, batch.epoch));
     if (!request_.committed_only || batch.control) continue;
-    const bool aborted = ends_in_abort(ledger(), batch);
+    const bool aborted = ledger().ends_in_abort(batch);
     if (aborted && request_.is_remote) clients_.rare.met("tier: an aborted batch was skipped");
     if (aborted == visible.contains(batch.last))
       violate("aborted read",

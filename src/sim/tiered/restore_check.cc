@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "record/batch_walk.h"
+#include "sim/cluster/cluster_plan.h"
 #include "tiered/object_layout.h"
 #include "tiered/restore/restore_plan.h"
 

@@ -4,9 +4,12 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "log/state/segment_names.h"
+#include "metadata/topic_names.h"
 #include "record/batch_walk.h"
 #include "record/record_reader.h"
+#include "sim/invariants/allowances.h"
 #include "tiered/object_layout.h"
 
 namespace moldau::sim {
@@ -30,12 +33,27 @@ void replay_producer(std::map<int64_t, ExpectedProducer>& producers, const Shado
   if (batch.transactional && producer.transaction_start < 0) producer.transaction_start = batch.base;
 }
 
+// Of a batch that has just been committed, from any replica that has it.
+std::vector<uint8_t> bytes_of(const PartitionLedger& ledger, const ShadowBatch& batch) {
+  std::vector<uint8_t> bytes(static_cast<size_t>(batch.size));
+  for (const auto& [broker, sight] : ledger.replicas()) {
+    const ShadowBatch* own = sight.shadow.find(batch.last);
+    if (!own || own->crc != batch.crc) continue;
+    const PagedBytes* file =
+        sight.disk->content(sight.directory + "/" + offset_file_name(Offset(own->segment), kLogSuffix));
+    if (file && file->read(own->position_after - own->size, bytes) == bytes.size() &&
+        BatchWalk(bytes).next().whole() && BatchHeader(bytes.data()).crc() == batch.crc)
+      return bytes;
+  }
+  ASSERT(false, "a committed batch is in some replica's files");
+  return bytes;
+}
+
 }  // namespace
 
-TierLedger::TierLedger(ClusterInvariants& invariants, S3Bucket& bucket, const ClientWorld& clients,
-                       bool clocks_agree)
-    : invariants_(invariants), bucket_(bucket), clients_(clients), clocks_agree_(clocks_agree) {
-  invariants_.observe_replicas(std::bind_front(&TierLedger::on_replica_change, this));
+TierLedger::TierLedger(ClusterWorld& cluster, S3Bucket& bucket, const ClientWorld& clients)
+    : cluster_(cluster), invariants_(cluster.invariants()), bucket_(bucket), clients_(clients) {
+  invariants_.observe_replicas(lifetime_.guard(std::bind_front(&TierLedger::on_replica_change, this)));
   bucket_.on_change = [this](const std::string& key) {
     if (const auto parsed = tiered::parse_object_key(kTierKeyPrefix, key))
       read_objects(parsed->partition, parsed->segment_id);
@@ -43,7 +61,6 @@ TierLedger::TierLedger(ClusterInvariants& invariants, S3Bucket& bucket, const Cl
 }
 
 TierLedger::~TierLedger() {
-  invariants_.observe_replicas(nullptr);
   bucket_.on_change = nullptr;
 }
 
@@ -69,17 +86,23 @@ bool TierLedger::is_needed(const std::string& key) const {
          segment.batches.back().last >= leader->second.log_start;
 }
 
-void TierLedger::on_replica_change(BrokerId broker, const Partition& partition, const SimFileSystem& disk) {
+void TierLedger::on_replica_change(BrokerId broker, const Partition& partition) {
   const TopicPartition& id = partition.identity().id;
   const std::string& topic = partition.identity().topic;
   const PartitionLedger& ledger = invariants_.partitions().at(id);
   const Log& log = partition.log();
-  if (topic == "__remote_log_metadata") return follow_catalog(ledger, log, disk);
-  if (!invariants_.image()->config(ConfigType::kTopic, topic, "remote.storage.enable")) return;
+  if (topic == kRemoteLogMetadataTopic) return follow_catalog(ledger);
+  if (!invariants_.image()->partition(id) ||
+      !invariants_.image()->config(ConfigType::kTopic, topic, "remote.storage.enable"))
+    return;
   Tiered& state = partitions_[id];
-  if (log.log_start().value > state.highest_start) {
-    state.highest_start = log.log_start().value;
-    check_expiry(topic, ledger, state.highest_start);
+  const bool trusted = broker != invariants_.victim();
+  if (trusted || partition.leads())
+    state.highest_start = std::max(state.highest_start, log.log_start().value);
+  if (!trusted) return;
+  if (log.log_start().value > state.checked_start) {
+    state.checked_start = log.log_start().value;
+    check_expiry(topic, id, state.checked_start);
   }
   const SeenReplica now{&partition, log.local_start().value, log.log_end().value};
   const SeenReplica before = std::exchange(state.replicas[broker], now);
@@ -94,13 +117,9 @@ void TierLedger::on_replica_change(BrokerId broker, const Partition& partition, 
   check_coverage(id, broker);
 }
 
-// The replica that has just changed is the one that committed the new batches.
-void TierLedger::follow_catalog(const PartitionLedger& ledger, const Log& log, const SimFileSystem& disk) {
+void TierLedger::follow_catalog(const PartitionLedger& ledger) {
   for (size_t& next = catalog_batches_[ledger.name()]; next < ledger.committed().size(); ++next) {
-    const ShadowBatch& batch = ledger.committed()[next].batch;
-    std::vector<uint8_t> bytes(static_cast<size_t>(batch.size));
-    disk.content(log.directory() + "/" + offset_file_name(Offset(batch.segment), kLogSuffix))
-        ->read(batch.position_after - batch.size, bytes);
+    const std::vector<uint8_t> bytes = bytes_of(ledger, ledger.committed()[next].batch);
     RecordReader().for_each(BatchHeader(bytes.data()), [this](const RecordView& record) {
       apply(tiered::decode_segment_record(record.value.value()).value());
       return Visit::kNext;
@@ -111,9 +130,10 @@ void TierLedger::follow_catalog(const PartitionLedger& ledger, const Log& log, c
 void TierLedger::apply(const tiered::SegmentRecord& record) {
   tiered::RemoteSegment& known = partitions_[record.partition.id].segments[record.segment.id].metadata;
   using enum tiered::SegmentState;
-  // The catalog forgets a deleted segment, so a late retry starts it again.
-  if (known.id.is_zero() || (known.state == kDeleteFinished && record.segment.state == kCopyStarted))
-    known = record.segment;
+  // As Kafka's does, the catalog forgets a deleted segment, so a late retry starts it again.
+  const bool restarts = known.state == kDeleteFinished && record.segment.state == kCopyStarted;
+  if (restarts) allow(clients_.rare, Allowance::kRestartedSegment);
+  if (known.id.is_zero() || restarts) known = record.segment;
   if (record.segment.state <= known.state) return;  // a retry
   if (record.segment.state == kCopyFinished) clients_.rare.met("tier: a segment was uploaded");
   if (record.segment.state == kDeleteStarted)
@@ -146,7 +166,7 @@ void TierLedger::read_objects(const tiered::NamedPartition& partition, const Uui
 void TierLedger::check_coverage(const TopicPartition& id, BrokerId broker) {
   const PartitionLedger& ledger = invariants_.partitions().at(id);
   const auto sight = ledger.replicas().find(broker);
-  if (sight == ledger.replicas().end()) return;
+  if (sight == ledger.replicas().end() || broker == invariants_.victim()) return;
   // After a loss, any other replica may still have a discarded lineage.
   if (ledger.has_lost_records() && sight->second.epoch < ledger.lossy_epoch()) return;
   const ReplicaShadow& shadow = sight->second.shadow;
@@ -165,10 +185,28 @@ void TierLedger::check_coverage(const TopicPartition& id, BrokerId broker) {
                     ledger.name(), broker.value, shadow.start(), covered));
 }
 
-void TierLedger::check_expiry(const std::string& topic, const PartitionLedger& ledger, int64_t start) {
+// The size of the finished segments of which the log from `start` on may use only a part.
+int64_t TierLedger::overlapping_bytes(const TopicPartition& id, int64_t start) const {
+  const auto& segments = partitions_.at(id).segments;
+  int64_t bytes = 0;
+  for (const auto& [segment_id, segment] : segments) {
+    const tiered::RemoteSegment& one = segment.metadata;
+    const auto overlaps = [&](const auto& entry) {
+      const tiered::RemoteSegment& other = entry.second.metadata;
+      return other.start_offset != one.start_offset && other.start_offset <= one.end_offset &&
+             one.start_offset <= other.end_offset;
+    };
+    if (!segment.batches.empty() && one.end_offset.value >= start &&
+        (one.start_offset.value < start || std::ranges::any_of(segments, overlaps)))
+      bytes += one.size_bytes;
+  }
+  return bytes;
+}
+
+void TierLedger::check_expiry(const std::string& topic, const TopicPartition& id, int64_t start) {
+  const PartitionLedger& ledger = invariants_.partitions().at(id);
   const auto requested = clients_.deleted_below.find(ledger.name());
-  if (ledger.has_lost_records() || (requested != clients_.deleted_below.end() && start <= requested->second))
-    return;
+  if (requested != clients_.deleted_below.end() && start <= requested->second) return;
   int64_t kept_bytes = 0;
   WallMs newest_deleted = -1;
   for (const auto& [batch, in_epoch] : ledger.committed()) {
@@ -178,11 +216,15 @@ void TierLedger::check_expiry(const std::string& topic, const PartitionLedger& l
   const std::string* max_ms = invariants_.image()->config(ConfigType::kTopic, topic, "retention.ms");
   const std::string* max_bytes = invariants_.image()->config(ConfigType::kTopic, topic, "retention.bytes");
   const WallMs age_ms = clients_.lane.clock().wall_ms() - newest_deleted;
-  if (max_ms && (!clocks_agree_ || age_ms >= std::stoll(*max_ms)))
-    return clients_.rare.met("tier: retention by time");
-  // The leader estimates the share of a segment that overlaps another.
-  if (max_bytes && kept_bytes >= std::stoll(*max_bytes) / 2)
-    return clients_.rare.met("tier: retention by size");
+  if (max_ms && age_ms >= std::stoll(*max_ms)) return clients_.rare.met("tier: retention by time");
+  if (max_bytes && kept_bytes >= std::stoll(*max_bytes)) return clients_.rare.met("tier: retention by size");
+  if (max_ms && cluster_.latest_wall_ms() - newest_deleted >= std::stoll(*max_ms))
+    return allow(clients_.rare, Allowance::kClockSkew);
+  if (max_bytes && kept_bytes + overlapping_bytes(id, start) >= std::stoll(*max_bytes))
+    return allow(clients_.rare, Allowance::kOverlappingSegments);
+  // The lost records may have been older, and counted towards the size.
+  if (ledger.has_lost_records() && (max_bytes || (max_ms && start > ledger.lost_from())))
+    return allow(clients_.rare, Allowance::kLostRecords);
   clients_.report.violate(
       "early expiry", fmt::format("{} starts at {}: it keeps {} bytes, and has deleted a record of {} ms ago",
                                   ledger.name(), start, kept_bytes, age_ms));
@@ -190,7 +232,6 @@ void TierLedger::check_expiry(const std::string& topic, const PartitionLedger& l
 
 void TierLedger::check_state(const TopicPartition& id, BrokerId broker, const Log& log) {
   const PartitionLedger& ledger = invariants_.partitions().at(id);
-  if (ledger.has_lost_records()) return;
   const ReplicaShadow& shadow = ledger.replicas().at(broker).shadow;
   const int64_t start = highest_start(id);
   const auto violate = [&](const std::string& text) {
@@ -199,15 +240,20 @@ void TierLedger::check_state(const TopicPartition& id, BrokerId broker, const Lo
   };
   std::map<int64_t, ExpectedProducer> producers;
   for (const auto& [batch, in_epoch] : ledger.committed()) {
-    if (batch.last >= shadow.start()) break;
+    if (batch.last >= std::min(shadow.start(), ledger.lost_from())) break;
     if (batch.last >= start && shadow.tiered_epoch(batch.last) != batch.epoch)
       return violate(fmt::format("its epochs do not have offset {} in epoch {}", batch.last, batch.epoch));
     replay_producer(producers, batch);
   }
+  if (shadow.start() > ledger.lost_from()) return allow(clients_.rare, Allowance::kLostRecords);
   for (const ShadowBatch& batch : shadow.batches()) replay_producer(producers, batch);
   for (const auto& [producer, expected] : producers) {
-    if (expected.last_offset < start) continue;
+    if (expected.last_offset < start || shadow.damaged_end() > 0) continue;  // Allowance::kForgottenBatch
     const ProducerEntry* entry = log.producers().find(ProducerId(producer));
+    if (!entry && cluster_.plan().damage && expected.last_offset < shadow.start()) {
+      allow(clients_.rare, Allowance::kForgottenBatch);  // the snapshot may have been damaged
+      continue;
+    }
     if (!entry || !entry->last_batch() || entry->last_batch()->last_offset.value != expected.last_offset ||
         entry->transaction_start.value != expected.transaction_start)
       return violate(fmt::format("it does not know producer {} with last offset {} and transaction start {}",

@@ -7,19 +7,18 @@
 #pragma once
 #include <set>
 
+#include "io/lifetime.h"
 #include "sim/clients/client_world.h"
-#include "sim/invariants/cluster_invariants.h"
+#include "sim/cluster/cluster_world.h"
 #include "sim/s3/s3_bucket.h"
 #include "tiered/segment_records.h"
 
 namespace moldau::sim {
 
-inline constexpr std::string_view kTierKeyPrefix = "cluster/";
-
 class TierLedger {
  public:
   // It observes the invariants and the bucket while it exists.
-  TierLedger(ClusterInvariants& invariants, S3Bucket& bucket, const ClientWorld& clients, bool clocks_agree);
+  TierLedger(ClusterWorld& cluster, S3Bucket& bucket, const ClientWorld& clients);
   ~TierLedger();
   TierLedger(const TierLedger&) = delete;
   TierLedger& operator=(const TierLedger&) = delete;
@@ -41,24 +40,27 @@ class TierLedger {
   };
   struct Tiered {
     int64_t highest_start = 0;
+    int64_t checked_start = 0;  // the same without the victim
     std::map<Uuid, Segment> segments;
     std::map<BrokerId, SeenReplica> replicas;
   };
 
-  void on_replica_change(BrokerId broker, const Partition& partition, const SimFileSystem& disk);
-  void follow_catalog(const PartitionLedger& ledger, const Log& log, const SimFileSystem& disk);
+  void on_replica_change(BrokerId broker, const Partition& partition);
+  void follow_catalog(const PartitionLedger& ledger);
   void apply(const tiered::SegmentRecord& record);
   void read_objects(const tiered::NamedPartition& partition, const Uuid& segment_id);
   void check_coverage(const TopicPartition& id, BrokerId broker);
-  void check_expiry(const std::string& topic, const PartitionLedger& ledger, int64_t start);
+  int64_t overlapping_bytes(const TopicPartition& id, int64_t start) const;
+  void check_expiry(const std::string& topic, const TopicPartition& id, int64_t start);
   void check_state(const TopicPartition& id, BrokerId broker, const Log& log);
 
+  const ClusterWorld& cluster_;
   ClusterInvariants& invariants_;
   S3Bucket& bucket_;
   const ClientWorld& clients_;
-  const bool clocks_agree_;
   std::map<TopicPartition, Tiered> partitions_;
   std::map<std::string, size_t> catalog_batches_;  // that were applied, by partition
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau::sim

@@ -202,7 +202,7 @@ void CheckedFetcher::on_response(const protocol::FetchResponse& response) {
   const Duration took = fetch_.received - fetch_.sent;
   fetch_.healthy = fetch_.healthy && cluster_.was_well(at_, took);
   read_results(response);
-  checker_.check(fetch_);
+  if (fetch_.broker != cluster_.invariants().victim()) checker_.check(fetch_);
   world_.rare.met(fetch_.incremental ? "checked fetch: incremental" : "checked fetch: full");
   if (fetch_.healthy && took > FetchChecker::kResponseDelay) world_.rare.met("checked fetch: a long wait");
   advance();

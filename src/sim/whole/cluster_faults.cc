@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "sim/cluster/fault_limits.h"
 #include "sim/whole/stalled_disks.h"
 
 namespace moldau::sim {
@@ -26,9 +27,9 @@ void ClusterFaults::choose_faults() {
   const std::pair<Fault, size_t> weights[] = {
       {&ClusterFaults::kill, 6},
       {&ClusterFaults::lose_power, plan.peril == DiskPeril::kNone ? 0 : 6},
-      {&ClusterFaults::kill_all_brokers, plan.loses_disks() ? 12
-                                         : is_lossy()       ? 0
-                                                            : 3},
+      {&ClusterFaults::kill_all_brokers, plan.loses_disks()    ? 12
+                                         : is_lossy(c_.plan()) ? 0
+                                                               : 3},
       {&ClusterFaults::wipe_disk, plan.loses_disks() ? 6 : 0},
       {&ClusterFaults::crash_at_disk_call, 2},
       {&ClusterFaults::pause, 2},
@@ -79,7 +80,7 @@ void ClusterFaults::stop() {
   on_ = withholds_reports_ = false;
   c_.world().network().heal_all();
   for (Node& node : c_.nodes()) {
-    for (int other = 0; other <= static_cast<int>(c_.nodes().size()); ++other)
+    for (int other = 0; other < static_cast<int>(c_.world().nodes()); ++other)
       if (other != node.machine->host()) {
         c_.world().network().set_latency(node.machine->host(), other, 200us);
         c_.world().network().set_latency(other, node.machine->host(), 200us);
@@ -114,7 +115,7 @@ void ClusterFaults::start_later(Node& node) {
 
 void ClusterFaults::kill(Node& node) {
   if (!node.running()) return;
-  if (!may_die()) return;
+  if (!may_die(c_)) return;
   c_.rare().met("fault: process kill");
   if (!node.process().is_running()) c_.rare().met("fault: crash while starting");
   c_.crash(node, Crash::kProcessKill);
@@ -122,32 +123,8 @@ void ClusterFaults::kill(Node& node) {
   start_later(node);
 }
 
-bool ClusterFaults::is_lossy() const {
-  return c_.plan().peril == DiskPeril::kOneAtATime || c_.plan().peril == DiskPeril::kOneLossy;
-}
-
-// While one that ended isn't in sync again, the others have to live: nothing is flushed, and to the controller each end that
-// isn't clean is a loss.
-bool ClusterFaults::may_die() {
-  if (c_.plan().peril == DiskPeril::kOneAtATime) return c_.is_settled() && c_.all_are_well();
-  return c_.plan().peril != DiskPeril::kOneLossy || c_.invariants().all_recovered();
-}
-
-bool ClusterFaults::may_lose_power(const Node& node) {
-  switch (c_.plan().peril) {
-    case DiskPeril::kNone: return false;
-    case DiskPeril::kAnyLoss:
-    case DiskPeril::kFlushed: return true;
-    case DiskPeril::kOneCopyLeft: return c_.invariants().can_spare(node.id);
-    // Were the others fenced too, one after the other, it would be the last in its ISRs.
-    case DiskPeril::kOneAtATime: return c_.is_settled() && c_.all_are_well();
-    case DiskPeril::kOneLossy: return c_.invariants().all_recovered();
-  }
-  return false;
-}
-
 void ClusterFaults::lose_power(Node& node) {
-  if (!node.running() || !may_lose_power(node)) return;
+  if (!node.running() || !may_lose_power(c_, node)) return;
   c_.rare().met("fault: power loss");
   if (!node.process().is_running()) c_.rare().met("fault: crash while starting");
   c_.crash(node, Crash::kPowerLoss);
@@ -155,9 +132,9 @@ void ClusterFaults::lose_power(Node& node) {
 }
 
 void ClusterFaults::crash_at_disk_call(Node& node) {
-  if (!node.running() || is_lossy()) return;
+  if (!node.running() || is_lossy(c_.plan())) return;
   c_.rare().met("fault: crash at a disk call");
-  const bool power = c_.plan().peril == DiskPeril::kFlushed && dice_.chance(50);
+  const bool power = c_.plan().peril == DiskPeril::kFlushed && may_lose_power(c_, node) && dice_.chance(50);
   c_.world().crash_at_disk_call(*node.machine, dice_.between(1, 150),
                                 power ? Crash::kPowerLoss : Crash::kProcessKill);
   start_later(node);
@@ -177,10 +154,10 @@ void ClusterFaults::pause_for(Node& node, Duration how_long) {
 
 void ClusterFaults::stop_cleanly(Node& node) {
   if (!node.running() || !node.process().is_running()) return;
-  if (!may_die()) return;
+  if (!may_die(c_)) return;
   c_.rare().met("fault: clean stop");
   c_.ill(node, 10s);
-  node.machine->post([&node] { node.process().stop(); });
+  node.machine->post([machine = node.machine] { machine->process<NodeProcess>().stop(); });
   const uint64_t incarnation = node.machine->runtime().incarnation();
   // It may take long, or for ever while nobody leads: then it is killed.
   const auto look = [this, &node, incarnation](const auto& self, int left) -> void {
@@ -198,7 +175,7 @@ void ClusterFaults::stop_cleanly(Node& node) {
 // ---- disks
 
 void ClusterFaults::fail_sync(Node& node) {
-  if (!node.running() || c_.plan().peril != DiskPeril::kFlushed) return;
+  if (!node.running() || c_.plan().peril != DiskPeril::kFlushed || !may_lose_power(c_, node)) return;
   c_.rare().met("fault: a sync fails");
   node.may_give_up = true;
   c_.ill(node, 8s);
@@ -220,7 +197,7 @@ void ClusterFaults::fail_sync(Node& node) {
 }
 
 void ClusterFaults::fail_writes(Node& node) {
-  if (!node.running() || c_.plan().peril != DiskPeril::kFlushed) return;
+  if (!node.running() || c_.plan().peril != DiskPeril::kFlushed || !may_lose_power(c_, node)) return;
   c_.rare().met("fault: a write fails");
   node.must_lose_power = node.may_give_up = true;
   c_.ill(node, 4s);
@@ -234,7 +211,7 @@ void ClusterFaults::fail_writes(Node& node) {
 }
 
 void ClusterFaults::fill_disk(Node& node) {
-  if (!node.running() || !c_.plan().disk_full || is_lossy()) return;
+  if (!node.running() || !c_.plan().disk_full || is_lossy(c_.plan())) return;
   c_.rare().met("fault: a disk is full");
   const Duration how_long = ms(200 + dice_.below(2500));
   c_.ill(node, how_long + 2s);
@@ -252,7 +229,7 @@ void ClusterFaults::stall_disk(Node& node) {
 
 // No node may give up, and no directory may go offline.
 void ClusterFaults::use_up_descriptors(Node& node) {
-  if (!node.running() || !node.process().is_running() || is_lossy()) return;
+  if (!node.running() || !node.process().is_running() || is_lossy(c_.plan())) return;
   c_.rare().met("fault: no file descriptors");
   const Duration how_long = ms(200 + dice_.below(2500));
   c_.ill(node, how_long + 3s);
@@ -293,12 +270,12 @@ void ClusterFaults::cut(Node& node) {
 void ClusterFaults::isolate(Node& node) {
   c_.rare().met("fault: a node is isolated");
   c_.ill(node, 30s);
-  for (int other = 0; other <= static_cast<int>(c_.nodes().size()); ++other) {
+  for (int other = 0; other < static_cast<int>(c_.world().nodes()); ++other) {
     if (other == node.machine->host()) continue;
     c_.world().network().cut_both(node.machine->host(), other);
   }
   c_.world().after(ms(dice_.below(5000)), [this, &node] {
-    for (int other = 0; other <= static_cast<int>(c_.nodes().size()); ++other) {
+    for (int other = 0; other < static_cast<int>(c_.world().nodes()); ++other) {
       if (other == node.machine->host()) continue;
       c_.world().network().heal(node.machine->host(), other);
       c_.world().network().heal(other, node.machine->host());
@@ -370,10 +347,10 @@ void ClusterFaults::delay_responses_to(Node& node, protocol::ApiKey key, Duratio
 // KIP-903: while a leader's wish to take a broker into its ISR is on its way, that broker comes back as another one, which may
 // have less, and doesn't get to fetch.
 void ClusterFaults::outlive_isr_change(Node& node) {
-  if (!node.is_broker || !node.running() || !may_die()) return;
+  if (!node.is_broker || !node.running() || !may_die(c_)) return;
   constexpr Duration kUnderWay = 7s, kSecondEnd = 3300ms;  // a session lasts 2 s
   const Instant until = c_.world().now() + kUnderWay;
-  const Crash how = may_lose_power(node) ? Crash::kPowerLoss : Crash::kProcessKill;
+  const Crash how = may_lose_power(c_, node) ? Crash::kPowerLoss : Crash::kProcessKill;
   for (Node& each : c_.nodes()) c_.ill(each, kUnderWay + 1s);
   c_.world().network().stall(until, [](int, const io::Endpoint& to, std::string_view written) {
     return is_controller_request(protocol::ApiKey::kAlterPartition, to, written);
@@ -381,9 +358,9 @@ void ClusterFaults::outlive_isr_change(Node& node) {
   c_.crash(node, how);
   c_.start(node);
   c_.world().after(kSecondEnd, [this, &node, how, until] {
-    if (!on_ || !node.running() || (!c_.invariants().is_recovering(node.id) && !may_die())) return;
+    if (!on_ || !node.running() || (!c_.invariants().is_recovering(node.id) && !may_die(c_))) return;
     c_.rare().met("fault: a change of an ISR outlives its broker");
-    c_.crash(node, c_.plan().loses_disks() && !may_lose_power(node) ? Crash::kProcessKill : how);
+    c_.crash(node, c_.plan().loses_disks() && !may_lose_power(c_, node) ? Crash::kProcessKill : how);
     c_.world().network().stall(
         until + 100ms, [host = node.machine->host()](int from, const io::Endpoint& to, std::string_view) {
           return from == host && to.port == 9092;
@@ -435,7 +412,7 @@ void ClusterFaults::break_for_good(const std::set<int>& core) {
     return;
   }
   for (Node* node : others) node->ill = true;
-  if (may_lose_disk(*others.back()) && c_.is_settled() && dice_.chance(c_.plan().quorum_acks ? 70 : 20))
+  if (may_lose_disk(c_, *others.back()) && c_.is_settled() && dice_.chance(c_.plan().quorum_acks ? 70 : 20))
     return withhold_directory_report(*others.back());
   Node& node = *others[dice_.below(others.size())];
   const int host = node.machine->host();

@@ -59,10 +59,6 @@ class ClusterFaults {
   void start_later(Node& node);
   void heal_later(int from, int to);
   int other_host(Node& node);
-  bool is_lossy() const;
-  bool may_die();
-  bool may_lose_power(const Node& node);
-  bool may_lose_disk(const Node& node);
 
   ClusterWorld& c_;
   Prng& dice_;

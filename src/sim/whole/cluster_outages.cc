@@ -1,4 +1,5 @@
 // ClusterFaults: outages of all brokers, and lost disks.
+#include "sim/cluster/fault_limits.h"
 #include "sim/whole/cluster_faults.h"
 
 namespace moldau::sim {
@@ -34,9 +35,9 @@ void ClusterFaults::end_outage() {
   for (size_t i = 0; i < count; ++i) {
     Node& node = c_.nodes()[(first + i) % count];
     if (!node.is_broker || node.running()) continue;
-    if (dice_.chance(30) && may_lose_disk(node))
+    if (dice_.chance(30) && may_lose_disk(c_, node))
       replace_disk(node);
-    else if (dice_.chance(70) && may_lose_power(node))
+    else if (dice_.chance(70) && may_lose_power(c_, node))
       c_.crash(node, Crash::kPowerLoss);
     else if (remounts)
       node.machine->disk().remount();
@@ -44,12 +45,8 @@ void ClusterFaults::end_outage() {
   }
 }
 
-bool ClusterFaults::may_lose_disk(const Node& node) {
-  return c_.plan().loses_disks() && !node.is_controller && may_lose_power(node);
-}
-
 void ClusterFaults::wipe_disk(Node& node) {
-  if (!may_lose_disk(node)) return;
+  if (!may_lose_disk(c_, node)) return;
   replace_disk(node);
   start_later(node);
 }

@@ -1,6 +1,7 @@
 #include "sim/whole/cluster_run.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -11,6 +12,11 @@
 #include "sim/compaction/compaction_workload.h"
 #include "sim/groups/steady_group.h"
 #include "sim/history/history_checker.h"
+#include "sim/history/lost_records.h"
+#include "sim/invariants/allowances.h"
+#include "sim/power/power_outages.h"
+#include "sim/recovery/lost_quorum.h"
+#include "sim/victim/one_bad_node.h"
 #include "sim/whole/checked_fetcher.h"
 #include "sim/whole/cluster_faults.h"
 #include "sim/whole/cluster_workloads.h"
@@ -21,27 +27,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::string text_of(const ClusterPlan& plan) {
-  const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy", "one-copy-left", "any-loss"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}{}{}{}{}{}{}{}",
-                     plan.first_broker() + plan.brokers - 1, perils[static_cast<size_t>(plan.peril)],
-                     plan.topics, plan.partitions, plan.min_isr, plan.eligible_leaders ? ", ELR" : "",
-                     plan.administration ? ", administration" : "", plan.clock_faults ? ", clocks" : "",
-                     plan.transactions ? ", transactions" : "", plan.groups ? ", groups" : "",
-                     plan.shares ? ", shares" : "", plan.streams ? ", streams" : "",
-                     plan.compaction ? ", compaction" : "",
-                     plan.tiny_limit_percent > 0 ? ", tiny limits" : "",
-                     plan.byte_rate_quota > 0 ? ", quotas" : "", plan.heal_delay_ms > 0 ? ", healing" : "",
-                     plan.quorum_acks ? fmt::format(", quorum acks {} of {}", plan.k, plan.replicas) : "");
-}
-
-void remove_partition(ClientHistory& history, int32_t partition) {
-  std::map<int32_t, int32_t> partitions;  // by operation; only its first event names the partition
-  for (const HistoryEvent& event : history) partitions.try_emplace(event.operation, event.partition);
-  std::erase_if(history, [&](const HistoryEvent& event) {
-    return event.kind != HistoryEvent::Kind::kForbidden &&
-           (event.operation == 0 ? event.partition : partitions.at(event.operation)) == partition;
-  });
+std::string describe_replicas(const PartitionLedger& ledger) {
+  const PartitionRegistration& p = *ledger.registration();
+  std::string text = fmt::format(" {} (leader {}, ISR {}, in conflict {}", ledger.name(), p.leader.value,
+                                 p.isr.raw(), p.in_conflict.raw());
+  for (const auto& [broker, sight] : ledger.replicas())
+    text += fmt::format("; broker {} has {} to {}", broker.value, sight.log_start, sight.log_end);
+  return text + ")";
 }
 
 class ClusterRun {
@@ -58,8 +50,10 @@ class ClusterRun {
                  .was_well = [this](const io::Endpoint& at,
                                     Duration how_long) { return cluster_.was_well(at, how_long); },
                  .has_lost_records =
-                     [this](const PartitionTarget& target) {
-                       return cluster_.invariants().has_lost_records(target.topic, target.partition);
+                     [this](const PartitionTarget& target) { return ledger(target).has_lost_records(); },
+                 .may_have_forgotten =
+                     [this](const PartitionTarget& target, int64_t producer, int32_t last_sequence) {
+                       return ledger(target).may_have_forgotten(producer, last_sequence);
                      }} {
     if (options.print_trace)
       cluster_.world().trace().set_sink([](const std::string& line) { std::puts(line.c_str()); });
@@ -69,6 +63,7 @@ class ClusterRun {
     records_.end();
     for (const auto& fetcher : fetchers_) fetcher->end();
     steady_group_.reset();
+    cluster_.hooks().on_acquired = nullptr;
     workloads_.clear();
     compaction_.reset();
     cluster_.world().crash(cluster_.client(), Crash::kProcessKill);
@@ -83,6 +78,9 @@ class ClusterRun {
   };
 
   const ClusterPlan& plan() const { return cluster_.plan(); }
+  const PartitionLedger& ledger(const PartitionTarget& target) {
+    return *cluster_.invariants().find(target.topic, target.partition);
+  }
   void violate(std::string_view invariant, std::string text) {
     cluster_.report().violate(invariant, std::move(text));
   }
@@ -94,9 +92,13 @@ class ClusterRun {
   void start_compaction();
   void finish_compaction();
   void restart_brokers();
-  std::vector<Goal> liveness_goals();
+  std::vector<Goal> liveness_goals(const std::set<int>& core);
   void stall_disks();
+  void run_faults();
   void be_unsafe();
+  void recover_quorum();
+  void survive_victim();
+  void add_healing_goal(std::vector<Goal>& goals, const std::set<int>& core);
   std::set<int> choose_core();
   void calm_down();
   void live();
@@ -143,7 +145,7 @@ void ClusterRun::add_producers(const PartitionTarget& target) {
   Prng& prng = clients_.prng;
   const int producers = 1 + static_cast<int>(prng.below(static_cast<uint64_t>(plan().producers)));
   for (int i = 0; i < producers; ++i) {
-    ClusterProducerOptions options{.target = target, .tiered = plan().tiered};
+    ClusterProducerOptions options{.target = target};
     const uint64_t kind = prng.below(10);
     if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
     options.in_flight = 1 + static_cast<int>(prng.below(5));
@@ -179,6 +181,10 @@ void ClusterRun::start_clients() {
       int64_t least = INT64_MAX;
       for (const auto& consumer : records_.consumers())
         if (consumer->options().target.number == partition) least = std::min(least, consumer->position());
+      // A batch that is deleted before its acknowledgement may be written again.
+      for (const auto& producer : records_.producers())
+        if (producer->options().target.number == partition)
+          least = std::min(least, producer->last_acknowledged_offset());
       return least;
     });
   });
@@ -202,8 +208,7 @@ void ClusterRun::start_workloads() {
 
 void ClusterRun::start_compaction() {
   // A reassignment could remove the one copy that is left.
-  KeyedTopicOptions topic{.configs = plan().topic_configs,
-                          .reassigns = !plan().loses_disks() && !plan().damages_files};
+  KeyedTopicOptions topic{.configs = plan().topic_configs, .reassigns = !plan().loses_disks()};
   for (int i = 0; i < plan().brokers; ++i) topic.brokers.push_back(plan().first_broker() + i);
   if (plan().quorum_acks) topic.k = plan().k;
   compaction_.emplace(clients_, cluster_.report(), std::move(topic), plan().keyed_transactions);
@@ -255,6 +260,38 @@ void ClusterRun::be_unsafe() {
   }
 }
 
+void ClusterRun::recover_quorum() {
+  faults_.stop();
+  calm_down();
+  lose_and_recover_quorum(cluster_);
+  if (cluster_.report().clean()) settle();
+  admin_->resume_cleanup();
+}
+
+// In place of the safety and the liveness phase.
+void ClusterRun::survive_victim() {
+  faults_.start();
+  run_victim_faults(cluster_);
+  faults_.stop();
+  calm_down();
+  if (cluster_.report().clean()) repair_victim(cluster_);
+  if (cluster_.report().clean()) settle();
+  if (cluster_.report().clean()) check_one_bad_node(cluster_, clients_, records_);
+  if (cluster_.report().clean()) repair_victim(cluster_);  // it may only now have met its damage
+}
+
+void ClusterRun::run_faults() {
+  const auto is_clean = [this] { return cluster_.report().clean(); };
+  start_fetchers();
+  if (plan().disk_stalls) stall_disks();
+  for (const auto& workload : workloads_) workload->begin_faults();
+  if (plan().victim > 0) return survive_victim();
+  if (is_clean() && plan().outages) run_outages(cluster_);
+  if (is_clean()) be_unsafe();
+  if (is_clean() && plan().recovery) recover_quorum();
+  if (is_clean()) live();
+}
+
 // Two of three controllers and, with their brokers, slack + 1 replicas in sync of each partition; all if there are no such two. They run:
 // a broker that has restarted isn't counted on by the controller before it has registered.
 std::set<int> ClusterRun::choose_core() {
@@ -263,7 +300,8 @@ std::set<int> ClusterRun::choose_core() {
   const int away = 1 + static_cast<int>(cluster_.world().faults().below(plan().combined ? all.size() : 3));
   std::set<int> core = all;
   core.erase(away);
-  if (!plan().combined) core.erase(4 + static_cast<int>(cluster_.world().faults().below(3)));
+  if (!plan().combined)
+    core.erase(4 + static_cast<int>(cluster_.world().faults().between(0, plan().brokers - 1)));
   const bool run = cluster_.until(
       [&] {
         cluster_.bury();
@@ -275,6 +313,7 @@ std::set<int> ClusterRun::choose_core() {
       20s);
   if (!run && cluster_.report().clean())
     violate("liveness", "a healthy core doesn't start, with all other nodes as they are and nothing cut");
+  if (cluster_.has_damage) return all;  // any node may have the last intact copy of a batch
   const ClusterImage* image = cluster_.invariants().image();
   for (const auto& [id, ledger] : cluster_.invariants().partitions()) {
     const PartitionRegistration* p = image->partition(id);
@@ -309,7 +348,7 @@ void ClusterRun::check_epochs_rest(const std::set<int>& core) {
                                     faults_.lasting(), before.value, after.value));
 }
 
-std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
+std::vector<ClusterRun::Goal> ClusterRun::liveness_goals(const std::set<int>& core) {
   std::vector<Goal> goals;
   const auto add = [&](std::string client, int64_t more, auto count) {
     goals.push_back({std::move(client), [count, goal = count() + more] { return count() >= goal; }});
@@ -331,13 +370,29 @@ std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
     for (const auto& producer : compaction_->producers())
       if (can_commit || !producer.is_transactional())
         add("a keyed producer", 2, [&producer] { return producer.committed(); });
+  if (plan().heal_delay_ms > 0 && faults_.lasting() == "dead") add_healing_goal(goals, core);
   return goals;
+}
+
+// A dead broker is replaced in the first partition, if another one is free.
+void ClusterRun::add_healing_goal(std::vector<Goal>& goals, const std::set<int>& core) {
+  const PartitionLedger* first = cluster_.invariants().find(ClusterAdmin::topic(0), 0);
+  for (const auto& node : cluster_.nodes()) {
+    if (node.running() || core.contains(node.id) ||
+        !first->registration()->replicas.contains(BrokerId(node.id)) ||
+        std::cmp_greater_equal(first->registration()->replicas.size(), plan().brokers))
+      continue;
+    cluster_.rare().met("healing must replace a dead broker");
+    goals.push_back({"automatic healing", [first, &node] {
+                       return node.running() || !first->registration()->replicas.contains(BrokerId(node.id));
+                     }});
+  }
 }
 
 void ClusterRun::calm_down() {
   admin_->calm_down();
   for (const auto& workload : workloads_) workload->calm_down();
-  if (plan().loses_disks()) admin_->elect_uncleanly_if([this] { return cluster_.awaits_operator(); });
+  if (plan().loses_disks()) admin_->elect_uncleanly([this] { return cluster_.awaiting_operator(); });
   if (compaction_) compaction_->stop_changing();
 }
 
@@ -352,7 +407,7 @@ void ClusterRun::live() {
   cluster_.world().run_for(100ms);
   faults_.break_for_good(core);
   clients_.history.push_back({.kind = HistoryEvent::Kind::kHealed});
-  const std::vector<Goal> goals = liveness_goals();
+  const std::vector<Goal> goals = liveness_goals(core);
   const Instant from = cluster_.world().now();
   cluster_.client().post([this] { admin_->create_one_more(); });
   const bool all = cluster_.until(
@@ -380,9 +435,7 @@ void ClusterRun::settle() {
   faults_.stop();
   const bool settled = cluster_.until(
       [this] {
-        cluster_.bury();
-        for (auto& node : cluster_.nodes())
-          if (!node.running()) cluster_.start(node);
+        cluster_.revive();
         return cluster_.is_settled();
       },
       60s);
@@ -391,7 +444,7 @@ void ClusterRun::settle() {
     for (const auto& [id, ledger] : cluster_.invariants().partitions())
       if (const PartitionRegistration* p = cluster_.invariants().image()->partition(id);
           p && p->isr.size() != p->replicas.size())
-        what += " " + ledger.name();
+        what += describe_replicas(ledger);
     for (auto& node : cluster_.nodes())
       if (!node.running() || !node.process().is_running()) what += fmt::format(" node {}", node.id);
     violate("liveness", "all has healed, and not all is in sync:" + what);
@@ -401,10 +454,7 @@ void ClusterRun::settle() {
 void ClusterRun::read_all() {
   // A broker whose replicas were moved while it was cut off may still serve its old log end.
   const auto has_read_committed = [this](const auto& consumer) {
-    const PartitionTarget& target = consumer->options().target;
-    const ClusterInvariants& invariants = cluster_.invariants();
-    const TopicPartition id{invariants.image()->topic(target.topic)->id, PartitionId(target.partition)};
-    return consumer->position() >= invariants.partitions().at(id).committed_end();
+    return consumer->position() >= ledger(consumer->options().target).committed_end();
   };
   if (!records_.read_to_end(run_until_, [&] {
         return cluster_.is_settled() && std::ranges::all_of(records_.consumers(), has_read_committed);
@@ -438,9 +488,12 @@ void ClusterRun::check_history_of_clients() {
   if (healed != history.end())
     history.erase(healed);  // I17 and the liveness phase look at that, with their bounds
   // The invariant "best log" has checked these losses, and the partition's ledger all else.
-  for (const auto& consumer : records_.consumers())
-    if (const PartitionTarget& target = consumer->options().target; clients_.has_lost_records(target))
-      remove_partition(history, target.number);
+  for (const auto& consumer : records_.consumers()) {
+    const PartitionTarget& target = consumer->options().target;
+    if (!ledger(target).has_lost_records()) continue;
+    allow(cluster_.rare(), Allowance::kLostRecords);
+    forget_from(history, target.number, ledger(target).lost_from());
+  }
   for (const HistoryFault& fault : check_history(history)) violate("history: " + fault.reason, fault.text);
 }
 
@@ -453,30 +506,31 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
       script(cluster_, records_.producers());
       calm_down();
     } else {
-      if (!plan().tiered) start_fetchers();  // they expect records without a wait
-      if (plan().disk_stalls) stall_disks();
-      if (cluster_.report().clean()) be_unsafe();
-      if (cluster_.report().clean()) live();
+      run_faults();
     }
     if (cluster_.report().clean()) settle();
     if (cluster_.report().clean() && (compaction_ || plan().shares)) restart_brokers();
+    // The members of a share group can use up the quota that the compacted topic's large fetches need.
+    const bool shares_quota = compaction_ && plan().shares && plan().byte_rate_quota > 0;
+    if (shares_quota) allow(cluster_.rare(), Allowance::kSharedQuota);
+    if (cluster_.report().clean() && compaction_ && !shares_quota) finish_compaction();
     for (const auto& workload : workloads_)
       if (cluster_.report().clean()) workload->finish(run_until_);
-    // After the other workloads, whose fetches can use up the quota that these large ones need.
-    if (cluster_.report().clean() && compaction_) finish_compaction();
+    if (cluster_.report().clean() && shares_quota) finish_compaction();
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
   }
   int64_t acknowledged = 0;
   for (const auto& producer : records_.producers()) acknowledged += producer->acknowledged();
   cluster_.rare().met("batches acknowledged", acknowledged);
+  count_pairs(plan(), cluster_.rare());
   ClusterRunResult result;
   result.trace_hash = cluster_.world().trace().hash();
   result.events = cluster_.world().trace().events();
   result.virtual_seconds = static_cast<double>(cluster_.world().now().time_since_epoch().count()) / 1e9;
-  result.violations = cluster_.report().violations();
+  if (!has_met_forgetful_voter(cluster_)) result.violations = cluster_.report().violations();
   result.rare = cluster_.rare().counts();
-  result.plan = text_of(plan());
+  result.plan = plan().text();
   return result;
 }
 
@@ -484,12 +538,12 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
 
 ClusterRunResult run_cluster(const ClusterRunOptions& options) {
   Prng prng(options.seed, "plan");
-  return ClusterRun(options, draw_cluster_plan(prng)).run(nullptr);
+  return ClusterRun(options, draw_cluster_plan(prng, options.forced)).run(nullptr);
 }
 
-std::string describe_cluster_seed(uint64_t seed) {
-  Prng prng(seed, "plan");
-  return text_of(draw_cluster_plan(prng));
+std::string describe_cluster_seed(const ClusterRunOptions& options) {
+  Prng prng(options.seed, "plan");
+  return draw_cluster_plan(prng, options.forced).text();
 }
 
 ClusterRunResult run_script(const ClusterRunOptions& options, const ClusterPlan& plan,

@@ -7,17 +7,20 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "sim/cluster/features.h"
 #include "sim/invariants/invariant_report.h"
 
 namespace moldau::sim {
 
 struct ClusterRunOptions {
   uint64_t seed = 1;
-  bool print_log = false;    // the nodes' log lines, to stdout
-  bool print_trace = false;  // every event
+  bool print_log = false;                        // the nodes' log lines, to stdout
+  bool print_trace = false;                      // every event
+  std::optional<Feature> forced = std::nullopt;  // run_cluster() always draws it
 };
 
 struct ClusterRunResult {
@@ -31,9 +34,8 @@ struct ClusterRunResult {
 
 ClusterRunResult run_cluster(const ClusterRunOptions& options);
 // ClusterRunResult::plan of that seed, without running it.
-std::string describe_cluster_seed(uint64_t seed);
+std::string describe_cluster_seed(const ClusterRunOptions& options);
 
-struct ClusterPlan;
 class ClusterProducer;
 class ClusterWorld;
 using ClusterScript =

@@ -1,10 +1,12 @@
 #include "sim/whole/cluster_workloads.h"
 
+#include "sim/damage/damage_workload.h"
 #include "sim/groups/group_workload.h"
+#include "sim/power/log_churn.h"
 #include "sim/shares/share_workload.h"
 #include "sim/streams/streams_workload.h"
+#include "sim/tiered/tiered_workload.h"
 #include "sim/transactions/transaction_workload.h"
-#include "sim/whole/tiered_run.h"
 
 namespace moldau::sim {
 namespace {
@@ -29,11 +31,8 @@ ReplicaOracle replica_oracle_of(ClusterWorld& cluster) {
         cluster.world().now() - elapsed);
   };
   oracle.committed_end = [&cluster](std::string_view name, int32_t partition) -> int64_t {
-    const ClusterInvariants& invariants = cluster.invariants();
-    const auto* topic = invariants.image()->topic(name);
-    if (!topic) return 0;
-    const auto ledger = invariants.partitions().find({topic->id, PartitionId(partition)});
-    return ledger == invariants.partitions().end() ? 0 : ledger->second.committed_end();
+    const PartitionLedger* ledger = cluster.invariants().find(name, partition);
+    return ledger ? ledger->committed_end() : 0;
   };
   return oracle;
 }
@@ -47,19 +46,25 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
   if (plan.quorum_acks) configs["quorum.required.acks"] = std::to_string(plan.k);
 
   std::vector<std::unique_ptr<Workload>> workloads;
+  if (plan.damage)
+    workloads.push_back(make_damage_workload(cluster));  // first: the others finish on intact logs
   if (plan.transactions)
     workloads.push_back(std::make_unique<TransactionWorkload>(
-        clients, TransactionWorkload::Options{replicas, configs, !plan.clock_faults}));
+        clients, TransactionWorkload::Options{replicas, configs, plan.clocks_agree()}));
   if (plan.groups)
     workloads.push_back(std::make_unique<GroupWorkload>(
         clients, GroupWorkload::Options{plan.topic_configs, plan.transactions}));
-  if (plan.shares)
-    workloads.push_back(std::make_unique<ShareWorkload>(
-        clients, ShareWorkload::Options{replicas, configs, replica_oracle_of(cluster)}));
+  if (plan.shares) {
+    auto shares = std::make_unique<ShareWorkload>(
+        clients, ShareWorkload::Options{replicas, configs, replica_oracle_of(cluster)});
+    cluster.hooks().on_acquired = std::bind_front(&ShareWorkload::on_acquired, shares.get());
+    workloads.push_back(std::move(shares));
+  }
   if (plan.streams)
     workloads.push_back(std::make_unique<StreamsWorkload>(
         clients, StreamsWorkload::Options{replicas, configs, plan.transactions}));
   if (plan.tiered) workloads.push_back(make_tiered_workload(cluster, clients));
+  if (plan.outages || plan.directories) workloads.push_back(std::make_unique<LogChurn>(clients, plan));
   return workloads;
 }
 

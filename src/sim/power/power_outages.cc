@@ -1,11 +1,12 @@
-#include "sim/power/power_run.h"
+#include "sim/power/power_outages.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "sim/clients/cluster_producer.h"
+#include "io/lifetime.h"
 #include "sim/cluster/cluster_admin.h"
+#include "sim/invariants/allowances.h"
 #include "sim/power/log_churn.h"
 #include "sim/power/return_check.h"
 
@@ -13,37 +14,6 @@ namespace moldau::sim {
 namespace {
 
 using namespace std::chrono_literals;
-
-void use_two_log_dirs(ClusterPlan& plan) {
-  plan.node_configs["log.dirs"] = fmt::format("{},{}", kPowerLogDirs[0], kPowerLogDirs[1]);
-}
-
-ClusterPlan draw_power_plan(Prng& prng) {
-  const DiskPeril peril = prng.chance(30) ? DiskPeril::kAnyLoss : DiskPeril::kFlushed;
-  ClusterPlan plan = draw_cluster_plan(prng);
-  while (plan.peril != peril || plan.brokers != 3) plan = draw_cluster_plan(prng);
-  plan.topic_configs["flush.messages"] = "1";
-  plan.topic_configs.erase("unclean.leader.election.enable");
-  plan.unclean_elections = false;
-  // A synced log that no other one confirms waits that long for an absent replica.
-  plan.node_configs.try_emplace("unclean.recovery.timeout.ms", "10000");
-  plan.eligible_leaders |= prng.chance(70);
-  plan.node_configs["moldau.journal.bytes"] = std::to_string(65536 << prng.below(5));
-  if (prng.chance(50)) use_two_log_dirs(plan);
-  return plan;
-}
-
-ClusterPlan power_sweep_plan(uint64_t variant) {
-  ClusterPlan plan{.peril = DiskPeril::kFlushed,
-                   .eligible_leaders = true,
-                   .quorum_acks = variant % 2 == 1,
-                   .partitions = 2,
-                   .producers = 1,
-                   .tiny_limit_percent = 100};
-  plan.topic_configs = {{"min.insync.replicas", "2"}, {"internal.segment.bytes", "3000"}};
-  use_two_log_dirs(plan);
-  return plan;
-}
 
 // An outage before a call that only reads leaves the same disk as one before the next call.
 bool changes_data_directory(DiskCall call, const std::string& path) {
@@ -58,13 +28,14 @@ class PowerOutages {
     pass(500ms);  // the brokers list the new topics as synced
     for (const auto& [id, ledger] : cluster_.invariants().partitions()) {
       const bool switched = cluster_.plan().peril == DiskPeril::kAnyLoss && id.topic_id == first_topic();
-      if (!switched && ledger.committed_end() > 1) synced_.push_back(id);
+      if (!switched && ledger.committed_end() > 1 && image().partition(id) &&
+          !ledger.name().starts_with(kChurnedTopic))
+        synced_[id] = layout_of(id);
     }
     for (Node& node : cluster_.nodes())
       node.machine->disk().observe(lifetime_.guard([this, &node](DiskCall call, const std::string& path) {
         if (node.is_broker && changes_data_directory(call, path)) count_call(node);
       }));
-    cluster_.client().post(lifetime_.guard([this] { churn_.start(); }));
   }
 
   void run_random() {
@@ -83,23 +54,36 @@ class PowerOutages {
     }
   }
 
-  void run_sweep(int64_t nth) {
+  int64_t run_sweep(int64_t nth) {
     fail_at_call_ = nth;
     pass(700ms);
     if (outages_ == 0) depose_leader();
     if (outages_ == 0) pass(700ms);
     if (outages_ == 0) fail_power();
     await_leaders();
-    cluster_.rare().met(kSweptCalls, calls_);
+    return calls_;
   }
 
  private:
   using Node = ClusterWorld::Node;
 
+  struct Layout {
+    ReplicaList replicas;
+    std::string k;
+    bool operator==(const Layout&) const = default;
+  };
+
+  Layout layout_of(const TopicPartition& id) {
+    const std::string* k =
+        image().config(ConfigType::kTopic, image().topic(id.topic_id)->name, "quorum.required.acks");
+    return {image().partition(id)->replicas, k ? *k : ""};
+  }
+
   const ClusterImage& image() { return *cluster_.invariants().image(); }
   Uuid first_topic() { return image().topic(ClusterAdmin::topic(0))->id; }
   Node& any_broker() {
-    return *cluster_.by_id(cluster_.plan().first_broker() + static_cast<int>(dice_.below(3)));
+    return *cluster_.by_id(cluster_.plan().first_broker() +
+                           static_cast<int>(dice_.between(0, cluster_.plan().brokers - 1)));
   }
 
   // The other nodes follow before the next event.
@@ -155,7 +139,7 @@ class PowerOutages {
 
   // Until the next start.
   void fill_disk() {
-    cluster_.rare().met("power: a disk is full");
+    cluster_.rare().met("fault: a disk is full");
     Node& node = any_broker();
     cluster_.ill(node, 10s);
     node.machine->disk().set_capacity(node.machine->disk().used_bytes() + dice_.between(0, 2000));
@@ -171,20 +155,30 @@ class PowerOutages {
   }
 
   void check_clean_elections() {
-    for (const TopicPartition& id : synced_)
-      if (const auto* p = image().partition(id); p && p->recovery_state == LeaderRecoveryState::kRecovering)
+    if (cluster_.has_damage && !synced_.empty()) {
+      allow(cluster_.rare(), Allowance::kDamageBeforeOutage);
+      synced_.clear();
+    }
+    if (std::exchange(checked_offset_, image().offset()) == image().offset()) return;
+    std::erase_if(synced_, [this](const auto& entry) { return !image().partition(entry.first); });
+    for (const auto& [id, layout] : synced_) {
+      if (layout != layout_of(id)) reconfigured_.insert(id);
+      if (image().partition(id)->recovery_state == LeaderRecoveryState::kRecovering)
         cluster_.report().violate("clean election", cluster_.invariants().partitions().at(id).name() +
                                                         " is synced, and needs an unclean election");
+    }
   }
 
   // A change of the replicas or of k can leave the absent broker as the only one known to be complete.
+  bool may_wait(const TopicPartition& id) {
+    const PartitionRegistration& p = *image().partition(id);
+    return !p.has_leader() && absent_ && reconfigured_.contains(id) && p.isr.size() + p.elr.size() == 1 &&
+           p.is_clean_member(BrokerId(absent_->id));
+  }
+
   bool has_leader_if_possible(const TopicPartition& id) {
-    const PartitionRegistration* p = image().partition(id);
-    if (!p) return true;
-    if (p->has_leader()) return cluster_.by_id(p->leader.value) != absent_;
-    const bool is_changed = cluster_.plan().administration || cluster_.plan().compaction;
-    return absent_ && is_changed && p->isr.size() + p->elr.size() == 1 &&
-           p->is_clean_member(BrokerId(absent_->id));
+    const PartitionRegistration& p = *image().partition(id);
+    return p.has_leader() ? cluster_.by_id(p.leader.value) != absent_ : may_wait(id);
   }
 
   void await_leaders() {
@@ -194,8 +188,10 @@ class PowerOutages {
       };
       return std::ranges::all_of(cluster_.nodes(), is_back) &&
              std::ranges::all_of(synced_,
-                                 [this](const TopicPartition& id) { return has_leader_if_possible(id); });
+                                 [this](const auto& entry) { return has_leader_if_possible(entry.first); });
     });
+    for (const auto& [id, layout] : synced_)
+      if (elected && may_wait(id)) allow(cluster_.rare(), Allowance::kReconfiguredPartition);
     if (elected && absent_ && !synced_.empty()) cluster_.rare().met("power: leaders without one broker");
     if (!elected && cluster_.report().clean())
       cluster_.report().violate("clean election", "a synced partition has no leader 30 s after the outage");
@@ -204,9 +200,10 @@ class PowerOutages {
   ClusterWorld& cluster_;
   Prng& dice_;
   ReturnCheck returns_{cluster_};
-  LogChurn churn_{cluster_};
-  std::vector<TopicPartition> synced_;  // throughout the run
-  Node* absent_ = nullptr;              // stays down after an outage
+  std::map<TopicPartition, Layout> synced_;  // throughout the run; with the layouts at its start
+  std::set<TopicPartition> reconfigured_;
+  Offset checked_offset_{-1};
+  Node* absent_ = nullptr;  // stays down after an outage
   int64_t calls_ = 0, fail_at_call_ = 0, outages_ = 0;
   bool failing_ = false;
   io::Lifetime lifetime_;
@@ -214,18 +211,12 @@ class PowerOutages {
 
 }  // namespace
 
-ClusterRunResult run_power(const ClusterRunOptions& options) {
-  Prng prng(options.seed, "plan");
-  return run_script(options, draw_power_plan(prng),
-                    [](ClusterWorld& cluster, const auto&) { PowerOutages(cluster).run_random(); });
+void run_outages(ClusterWorld& cluster) {
+  PowerOutages(cluster).run_random();
 }
 
-ClusterRunResult run_power_sweep(const ClusterRunOptions& options) {
-  const uint64_t variant = options.seed / kSweepStride;
-  return run_script({variant, options.print_log, options.print_trace}, power_sweep_plan(variant),
-                    [&](ClusterWorld& cluster, const auto&) {
-                      PowerOutages(cluster).run_sweep(static_cast<int64_t>(options.seed % kSweepStride));
-                    });
+int64_t run_swept_outage(ClusterWorld& cluster, int64_t nth) {
+  return PowerOutages(cluster).run_sweep(nth);
 }
 
 }  // namespace moldau::sim

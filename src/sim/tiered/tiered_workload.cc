@@ -1,14 +1,12 @@
-#include "sim/whole/tiered_run.h"
+#include "sim/tiered/tiered_workload.h"
 
 #include <deque>
 
 #include <fmt/format.h>
 
-#include <sstream>
-
 #include "sim/cluster/cluster_admin.h"
 #include "sim/cluster/cluster_world.h"
-#include "sim/shares/share_workload.h"
+#include "sim/invariants/allowances.h"
 #include "sim/tiered/expiring_topics.h"
 #include "sim/tiered/history_reader.h"
 #include "sim/tiered/restore_check.h"
@@ -19,83 +17,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr const char* kCacheSizeKey = "rsm.config.fetch.chunk.cache.size";
-constexpr const char* kCacheDirectory = "/data/remote-log-index-cache";
-
 int64_t cached_bytes(const SimFileSystem& disk) {
-  std::istringstream tree(disk.tree());
   int64_t bytes = 0;
-  for (std::string line; std::getline(tree, line);)
-    if (line.starts_with(kCacheDirectory) && !line.ends_with('/'))
-      bytes += std::stoll(line.substr(line.rfind(' ')));
+  for (const std::string& path : disk.files_below("/data/remote-log-index-cache"))
+    bytes += disk.content(path)->size();
   return bytes;
-}
-
-void draw_tier_settings(Prng& prng, ClusterPlan& plan) {
-  const auto between = [&prng](int64_t min, int64_t max) { return std::to_string(prng.between(min, max)); };
-  plan.node_configs = {
-      {"remote.log.storage.system.enable", "true"},
-      {"rsm.config.storage.s3.bucket.name", std::string(S3Bucket::kName)},
-      {"rsm.config.storage.s3.endpoint.url", fmt::format("http://{}:{}", S3Server::kHost, S3Server::kPort)},
-      {"rsm.config.storage.s3.api.call.attempt.timeout", "1500"},
-      {"rsm.config.storage.s3.api.call.timeout", between(2000, 5000)},
-      {"rsm.config.storage.aws.access.key.id", "simulated"},
-      {"rsm.config.storage.aws.secret.access.key", "simulated"},
-      {"rsm.config.key.prefix", std::string(kTierKeyPrefix)},
-      {"rsm.config.chunk.size", between(300, 4000)},
-      {kCacheSizeKey, between(20'000, 60'000)},
-      {"rlmm.config.remote.log.metadata.topic.num.partitions", between(1, 2)},
-      {"rlmm.config.remote.log.metadata.consume.wait.ms", between(2000, 8000)},
-      {"remote.log.manager.task.interval.ms", "300"},
-      {"remote.log.manager.task.retry.backoff.ms", "100"},
-      {"remote.log.manager.task.retry.backoff.max.ms", "1000"},
-      {"follower.fetch.last.tiered.offset.enable", prng.chance(30) ? "true" : "false"},
-      {"share.coordinator.state.topic.min.isr", "2"},
-      {"log.initial.task.delay.ms", "100"},
-      {"log.segment.delete.delay.ms", "500"},
-      {"log.retention.check.interval.ms", between(300, 1500)},
-      {"log.flush.start.offset.checkpoint.interval.ms", between(500, 20'000)}};
-  if (prng.chance(50)) plan.node_configs["moldau.disk.reserve.bytes"] = "0";
-  plan.topic_configs = {{"remote.storage.enable", "true"},
-                        {"internal.segment.bytes", between(1000, 4000)},
-                        {"index.interval.bytes", between(0, 1000)}};
-  const bool by_size = plan.clock_faults || prng.chance(60);
-  plan.topic_configs[by_size ? "local.retention.bytes" : "local.retention.ms"] =
-      between(1, prng.chance(60) ? 1 : 3000);
-}
-
-ClusterPlan draw_tiered_plan(Prng& prng) {
-  using enum DiskPeril;
-  constexpr std::array kPerils{kNone, kFlushed, kFlushed, kOneLossy, kOneCopyLeft, kOneCopyLeft, kAnyLoss};
-  ClusterPlan plan;
-  plan.tiered = plan.eligible_leaders = plan.isolation.tier_lane = true;
-  plan.peril = kPerils.at(prng.below(kPerils.size()));
-  plan.combined = plan.peril != kOneCopyLeft;
-  if (!plan.loses_disks() && prng.chance(25)) plan.brokers = 4;
-  plan.lanes = static_cast<int>(prng.between(1, 2));
-  plan.producers = 1;
-  plan.quorum_acks = plan.peril != kAnyLoss && prng.chance(50);
-  plan.transactions = plan.peril != kAnyLoss && prng.chance(20);
-  plan.shares = plan.peril != kAnyLoss && prng.chance(4);
-  plan.new_producers = prng.chance(50);
-  plan.under_replicated = prng.chance(50);
-  plan.administration = prng.chance(60);
-  plan.clock_faults = prng.chance(15);
-  plan.disk_full = prng.chance(50);
-  plan.tiny_limit_percent = prng.chance(40) ? 50 : 0;
-  plan.faulty = std::chrono::seconds(prng.between(6, 12));
-  plan.between_faults = from_ms(prng.between(300, 2000));
-  draw_tier_settings(prng, plan);
-  if (plan.shares) plan.node_configs.merge(ShareWorkload::draw_broker_configs(prng));
-  if (plan.peril != kAnyLoss) return plan;
-  // Elections lose records of the tiered topics, but none of __remote_log_metadata.
-  plan.node_configs.insert({{"log.flush.interval.messages", "1"}, {"unclean.recovery.timeout.ms", "1000"}});
-  plan.topic_configs.insert({{"flush.messages", "1000000"}, {"unclean.leader.election.enable", "true"}});
-  plan.topic_configs["min.insync.replicas"] = "1";
-  plan.replicas = 2;  // for alternate_replicas()
-  plan.faulty += 5s;
-  plan.between_faults *= 4;
-  return plan;
 }
 
 class TieredWorkload final : public Workload {
@@ -106,7 +32,7 @@ class TieredWorkload final : public Workload {
         lane_(clients.lane),
         server_(cluster.world()),
         faults_(server_, clients),
-        tier_(invariants_, server_.bucket, clients, !cluster.plan().clock_faults),
+        tier_(cluster, server_.bucket, clients),
         reader_(clients, invariants_, tier_),
         expiring_(clients, cluster.plan().topic_configs) {
     server_.bucket.min_part_bytes = 1;
@@ -118,8 +44,10 @@ class TieredWorkload final : public Workload {
     reader_.start();
     expiring_.start();
     watch_caches();
-    if (cluster_.plan().peril == DiskPeril::kAnyLoss)
-      alternation_ = lane_.after(2s, [this] { alternate_replicas(1); });
+  }
+  void begin_faults() override {
+    if (cluster_.plan().replicas == 2)
+      lane_.post([this] { alternation_ = lane_.after(2s, [this] { alternate_replicas(1); }); });
   }
   void calm_down() override {
     faults_.stop();
@@ -174,7 +102,14 @@ class TieredWorkload final : public Workload {
     for (const TopicPartition& id : tier_.partitions())
       ranges.push_back({id, 0, invariants_.partitions().at(id).committed_end()});
     reader_.read(std::move(ranges));
-    await("remote read", [this] { return first_unread(); });
+    // A quota makes it slow, so only a read that stands still is a fault.
+    for (std::string unread; cluster_.report().clean() && !(unread = first_unread()).empty();)
+      await("remote read", [&] { return first_unread() == unread ? unread : ""; });
+  }
+
+  bool is_of_existing_topic(const std::string& key) const {
+    return std::ranges::any_of(tier_.partitions(),
+                               [&](const auto& id) { return key.contains(id.topic_id.text()); });
   }
 
   // Uploads go on, so only the objects that exist now count.
@@ -182,13 +117,17 @@ class TieredWorkload final : public Workload {
     const S3Bucket& bucket = server_.bucket;
     std::set<std::string> suspects;
     for (const auto& [key, object] : bucket.objects) suspects.insert(key);
+    if (cluster_.plan().recovery &&
+        std::erase_if(suspects, [&](const std::string& key) { return !is_of_existing_topic(key); }) > 0)
+      allow(cluster_.rare(), Allowance::kUnprovenDeletion);
     const auto uploads = bucket.uploads;
     await("orphan object", [&] {
       std::erase_if(suspects, [&](const std::string& key) {
         return !bucket.objects.contains(key) || tier_.is_needed(key);
       });
       for (const auto& [id, upload] : uploads)
-        if (bucket.uploads.contains(id)) return "a multipart upload of " + upload.key;
+        if (bucket.uploads.contains(id) && (!cluster_.plan().recovery || is_of_existing_topic(upload.key)))
+          return "a multipart upload of " + upload.key;
       return suspects.empty() ? "" : *suspects.begin();
     });
   }
@@ -250,7 +189,7 @@ class TieredWorkload final : public Workload {
   }
 
   void watch_caches() {
-    const int64_t limit = std::stoll(cluster_.plan().node_configs.at(kCacheSizeKey));
+    const int64_t limit = std::stoll(cluster_.plan().node_configs.at(kTierCacheSizeKey));
     for (ClusterWorld::Node& node : cluster_.nodes()) {
       const int64_t bytes = cached_bytes(node.machine->disk());
       if (bytes > limit / 2) cluster_.rare().met("tier: a cache is over half full");
@@ -273,11 +212,6 @@ class TieredWorkload final : public Workload {
 };
 
 }  // namespace
-
-ClusterRunResult run_tiered(const ClusterRunOptions& options) {
-  Prng prng(options.seed, "plan");
-  return run_script(options, draw_tiered_plan(prng), nullptr);
-}
 
 std::unique_ptr<Workload> make_tiered_workload(ClusterWorld& cluster, const ClientWorld& clients) {
   return std::make_unique<TieredWorkload>(cluster, clients);

@@ -1,4 +1,4 @@
-// A run like run_cluster() whose topics are tiered to a faulty S3 server. sim/tiered has the invariants that hold at all times.
+// The clients and checks of a run whose topics are tiered to a faulty S3 server. TierLedger and HistoryReader have the invariants that hold at all times.
 // These are checked after the faults:
 //
 //   stalled tiering   every replica deletes its old local segments
@@ -10,11 +10,9 @@
 // "cache limit" is sampled throughout: the cache's files fit its configured size.
 #pragma once
 #include "sim/clients/workload.h"
-#include "sim/whole/cluster_run.h"
+#include "sim/cluster/cluster_world.h"
 
 namespace moldau::sim {
-
-ClusterRunResult run_tiered(const ClusterRunOptions& options);
 
 std::unique_ptr<Workload> make_tiered_workload(ClusterWorld& cluster, const ClientWorld& clients);
 

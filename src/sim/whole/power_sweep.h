@@ -1,11 +1,8 @@
-// Whole clusters whose nodes all lose power at the same moment. See docs/internals/simulation.md.
+// One short run of a whole cluster, repeated with an outage at each of its disk calls. See docs/internals/simulation.md.
 #pragma once
 #include "sim/whole/cluster_run.h"
 
 namespace moldau::sim {
-
-// WORLD=power: several outages, at random disk calls and between other faults.
-ClusterRunResult run_power(const ClusterRunOptions& options);
 
 // WORLD=sweep: seed / kSweepStride chooses a short run. The power fails at one more moment: before the disk call with the number
 // seed % kSweepStride, among all nodes' calls that change a data directory. Number 0 adds no outage, and counts them as kSweptCalls.

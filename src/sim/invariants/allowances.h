@@ -1,0 +1,63 @@
+// Allowances: behaviour that the simulator excuses or avoids, although a user may not expect it. Each has a row in
+// docs/reference/limits.md. A run counts how often it has used each, and a long run prints the sums.
+#pragma once
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "sim/invariants/rare_events.h"
+
+namespace moldau::sim {
+
+enum class Allowance : uint8_t {
+  kLostRecords,
+  kDivergedLog,
+  kReconfiguredPartition,
+  kHotTail,
+  kTornWrite,
+  kDamagedTail,
+  kLostWrite,
+  kMovedOffset,
+  kUnnoticedDamage,
+  kDamageBeforeOutage,
+  kForgottenBatch,
+  kOutdatedMetadata,
+  kForgetfulVoter,
+  kLostCatalog,
+  kUnprovenDeletion,
+  kRestartedSegment,
+  kOverlappingSegments,
+  kClockSkew,
+  kSharedQuota,
+};
+
+inline constexpr auto kAllowanceNames = std::to_array<std::string_view>({
+    "lost records",
+    "diverged log",
+    "reconfigured partition",
+    "hot tail",
+    "torn write",
+    "damaged tail",
+    "lost write",
+    "moved offset",
+    "unnoticed damage",
+    "damage before an outage",
+    "forgotten batch",
+    "outdated metadata",
+    "forgetful voter",
+    "lost catalog",
+    "unproven deletion",
+    "restarted segment",
+    "overlapping segments",
+    "clock skew",
+    "shared quota",
+});
+static_assert(kAllowanceNames.size() == static_cast<size_t>(Allowance::kSharedQuota) + 1);
+
+inline constexpr std::string_view kAllowancePrefix = "allowance: ";  // of the counters
+
+inline void allow(RareEvents& rare, Allowance allowance) {
+  rare.met(std::string(kAllowancePrefix).append(kAllowanceNames.at(static_cast<size_t>(allowance))));
+}
+
+}  // namespace moldau::sim
