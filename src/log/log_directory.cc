@@ -156,6 +156,11 @@ io::IoStatus LogDirectory::read_identity() {
 io::IoStatus LogDirectory::read_clean_marker() {
   const std::string path = path_of(std::string(kCleanShutdownFile));
   const auto text = files_.read_whole(path);
+  if (!text && text.error().kind == io::IoError::Kind::kFailed) {
+    logger_.error("log", text.error().message + "; the last stop counts as unclean. Replace the disk");
+    has_marker_ = true;
+    return {};
+  }
   if (!text)
     return text.error().kind == io::IoError::Kind::kNotFound ? io::IoStatus{} : std::unexpected(text.error());
   clean_shutdown_ = has_marker_ = true;
@@ -181,13 +186,18 @@ io::IoStatus LogDirectory::read_checkpoints() {
     const std::string path = path_of(std::string(file_name(kind)));
     const auto text = files_.read_whole(path, int64_t{1} << 30);
     if (!text && text.error().kind == io::IoError::Kind::kNotFound) continue;
-    if (!text) return std::unexpected(text.error());
+    const auto copy = files_.read_whole(path + std::string(kCheckpointCopySuffix), int64_t{1} << 30);
+    auto corrected = correct_by_copy(text.value_or(""), copy.value_or(""));
+    if (!text) {
+      if (!corrected || text.error().kind != io::IoError::Kind::kFailed) return std::unexpected(text.error());
+      checkpoints_[kind] = std::move(*corrected);
+      logger_.error("log", text.error().message + "; its copy is used. Replace the disk");
+      continue;
+    }
     if (auto offsets = parse_offset_checkpoint(*text))
       checkpoints_[kind] = std::move(*offsets);
     else
       logger_.warn("log", path + " is ignored: " + offsets.error().message);
-    const auto copy = files_.read_whole(path + std::string(kCheckpointCopySuffix), int64_t{1} << 30);
-    auto corrected = correct_by_copy(*text, copy.value_or(""));
     if (!corrected) continue;
     checkpoints_[kind] = std::move(*corrected);
     logger_.warn("log",

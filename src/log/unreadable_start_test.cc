@@ -56,6 +56,24 @@ TEST(UnreadableStart, NoSingleFileOfALogStopsIt) {
     }
 }
 
+TEST(UnreadableStart, ACheckpointIsReadFromItsCopy) {
+  StoppedDirectory node(true);
+  const std::string path = std::string(test::kRoot) + "/recovery-point-offset-checkpoint";
+  const auto open = [&] { return LogDirectory::open(node.disk, node.lines, {.root = test::kRoot}); };
+  node.disk.make_unreadable(path, 0);
+  EXPECT_EQ(open().value()->checkpoint(CheckpointKind::kRecoveryPoint).at({"t", PartitionId(0)}), Offset(60));
+  node.disk.make_unreadable(path + ".tmp", 0);
+  EXPECT_FALSE(open());
+}
+
+TEST(UnreadableStart, TheMarkerOfACleanStopIsRemoved) {
+  StoppedDirectory node(true);
+  const std::string path = std::string(test::kRoot) + "/" + std::string(kCleanShutdownFile);
+  node.disk.make_unreadable(path, 0);
+  EXPECT_EQ(node.start().value()->log_end(), Offset(60));
+  EXPECT_FALSE(node.disk.exists(path).value());
+}
+
 TEST(UnreadableStart, TheOnlyCopyAndAFailedDiskStayAsTheyAre) {
   for (const bool only_copy : {true, false}) {
     StoppedDirectory node(true);

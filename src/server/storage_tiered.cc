@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "log/log_directory.h"
+#include "log/state/checkpoint_copy.h"
 #include "log/state/segment_names.h"
 
 namespace moldau::server {
@@ -26,8 +27,11 @@ bool belongs_to_any(io::FileSystem& files, const std::string& directory, const s
 Status check_no_tiered_logs(io::FileSystem& files, const std::string& root,
                             const std::optional<std::set<Uuid>>& tiered_topics) {
   if (tiered_topics && tiered_topics->empty()) return {};
-  const auto text = files.read_whole(fmt::format("{}/{}", root, file_name(CheckpointKind::kLogStart)));
-  const OffsetCheckpoint starts = parse_offset_checkpoint(text.value_or("")).value_or(OffsetCheckpoint());
+  const std::string path = fmt::format("{}/{}", root, file_name(CheckpointKind::kLogStart));
+  const std::string text = files.read_whole(path).value_or("");
+  const std::string copy = files.read_whole(path + std::string(kCheckpointCopySuffix)).value_or("");
+  const OffsetCheckpoint starts =
+      correct_by_copy(text, copy).value_or(parse_offset_checkpoint(text).value_or(OffsetCheckpoint()));
   for (const io::DirectoryEntry& entry : files.list(root).value_or(std::vector<io::DirectoryEntry>())) {
     const auto log = parse_partition_directory_name(entry.name);
     if (!log || log->kind == LogDirectoryKind::kDelete || log->kind == LogDirectoryKind::kStray) continue;

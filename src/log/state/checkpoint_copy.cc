@@ -24,7 +24,7 @@ std::optional<OffsetCheckpoint> correct_by_copy(std::string_view text, std::stri
   const bool differs_in_one_byte =
       text.size() == written.size() &&
       std::inner_product(text.begin(), text.end(), written.begin(), 0, std::plus(), std::not_equal_to()) == 1;
-  if (!found || differs_in_one_byte) return *confirmed;
+  if (!found || text.empty() || differs_in_one_byte) return *confirmed;
   OffsetCheckpoint limited;
   for (const auto& [name, offset] : *found)
     if (const auto other = confirmed->find(name); other != confirmed->end())
