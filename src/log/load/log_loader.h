@@ -61,7 +61,7 @@ class LogLoader {
   void take_epoch(const BatchFrame& frame);
   io::IoStatus write_indexes(Segment& segment, IndexBuild& indexes);
   void keep_indexes_in_memory(Segment& segment, const IndexBuild& indexes);
-  io::IoStatus make_active_grow();
+  void make_active_grow();
   io::IoStatus rebuild_epochs(size_t segments);
   io::IoStatus complete_epochs();
   io::IoStatus check_last_epochs();

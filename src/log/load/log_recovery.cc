@@ -180,19 +180,19 @@ io::IoStatus LogLoader::load_clean() {
   }
   TRY(remove_stray_snapshots());
   TRY(reload_producers(log, log.segments.end(), how_.now_ms));
-  return make_active_grow();
+  make_active_grow();
+  return {};
 }
 
-io::IoStatus LogLoader::make_active_grow() {
+void LogLoader::make_active_grow() {
   Segment& active = log_.segments.active();
   active.jitter_ms = log_.segments.draw_jitter(log_.options);
-  if (active.growing) return {};
+  if (active.growing) return;
   ASSERT(active.offset_entries != kUnknownEntries && active.time_entries != kUnknownEntries,
          "the indexes were counted or written");
   active.growing = std::make_unique<GrowingIndexes>(IndexTail<OffsetEntry>(active.offset_entries),
                                                     IndexTail<TimeEntry>(active.time_entries),
                                                     IndexTail<TxnEntry>(active.txn_entries));
-  return {};
 }
 
 // ---- an unclean stop
@@ -261,7 +261,8 @@ io::IoStatus LogLoader::recover() {
     ++progress_.segments_done;
   }
   TRY(remove_stray_snapshots());
-  return make_active_grow();
+  make_active_grow();
+  return {};
 }
 
 // The checksum omits the leader epoch, and no batch follows the last one. A raised epoch there would look like another history.
