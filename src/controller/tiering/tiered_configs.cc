@@ -7,7 +7,7 @@
 #include "config/tier/skipped_offsets.h"
 #include "config/value.h"
 #include "metadata/safety_version.h"
-#include "metadata/topic_names.h"
+#include "metadata/topic_traits.h"
 
 namespace moldau {
 namespace {
@@ -125,7 +125,7 @@ Status validate_tiered_configs(std::string_view topic, const TopicConfigs& confi
         "remote.log.delete.on.disable=true. To keep them and stop uploading, set "
         "remote.log.copy.disable=true instead.");
   }
-  if (!was_tiered && (is_internal_topic(topic) || topic == kRemoteLogMetadataTopic))
+  if (!was_tiered && topic_traits(topic).is_system)
     return invalid_config("An internal topic cannot use tiered storage.");
   if (!was_tiered) TRY(check_cluster_tiers(image, options));
   const std::string policy = settings.text("cleanup.policy");

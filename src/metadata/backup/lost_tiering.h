@@ -2,7 +2,7 @@
 #pragma once
 #include "base/history_number.h"
 #include "metadata/cluster_image.h"
-#include "metadata/topic_names.h"
+#include "metadata/topic_traits.h"
 
 namespace moldau {
 
@@ -17,8 +17,7 @@ inline bool may_have_lost_tiering(const ClusterImage& image, std::string_view na
 
 // For a topic that is not tiered. Turning tiering off takes one of these keys.
 inline bool may_have_been_tiered(const ClusterImage& image, std::string_view name) {
-  return image.topic(kRemoteLogMetadataTopic) && name != kRemoteLogMetadataTopic &&
-         !is_internal_topic(name) &&
+  return image.topic(kRemoteLogMetadataTopic) && !topic_traits(name).is_system &&
          (image.config(ConfigType::kTopic, name, "remote.storage.enable") ||
           image.config(ConfigType::kTopic, name, "remote.log.delete.on.disable"));
 }
