@@ -319,10 +319,6 @@ bool PartitionLedger::same_records(const ShadowBatch& a, const ShadowBatch& b) c
          (a.crc == b.crc || a.last < cleaned_below_ || is_emptied_by_repair(a, std::min(a.size, b.size)));
 }
 
-bool PartitionLedger::is_emptied_by_repair(const ShadowBatch& batch, int64_t size) const {
-  return cleaned_below_ > 0 && size == int64_t{kBatchHeaderSize} && !batch.control && ends_in_abort(batch);
-}
-
 const ShadowBatch* PartitionLedger::committed_at(int64_t offset) const {
   const auto at =
       std::ranges::lower_bound(committed_, offset, {}, [](const Committed& c) { return c.batch.last; });

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "record/batch_header.h"
 #include "sim/invariants/allowances.h"
 #include "sim/invariants/partition_ledger.h"
 
@@ -12,6 +13,14 @@ namespace {
 int32_t last_epoch_of(const ReplicaSight& sight) {
   return sight.shadow.epochs().empty() ? sight.shadow.tiered_epoch(sight.log_end - 1).value_or(-1)
                                        : sight.shadow.epochs().back().epoch;
+}
+
+// Null if the batch is in no transaction, or in an open one.
+const ShadowBatch* marker_of(const PartitionLedger& ledger, const ShadowBatch& batch) {
+  if (!batch.transactional) return nullptr;
+  for (const auto& [later, in_epoch] : ledger.committed())
+    if (later.base > batch.last && later.control && later.producer == batch.producer) return &later;
+  return nullptr;
 }
 
 }  // namespace
@@ -54,10 +63,14 @@ bool PartitionLedger::may_have_forgotten(int64_t producer, int32_t last_sequence
 }
 
 bool PartitionLedger::ends_in_abort(const ShadowBatch& batch) const {
-  if (!batch.transactional) return false;
-  for (const auto& [later, in_epoch] : committed_)
-    if (later.base > batch.last && later.control && later.producer == batch.producer) return later.aborts;
-  return true;
+  const ShadowBatch* marker = marker_of(*this, batch);
+  return marker ? marker->aborts : batch.transactional;
+}
+
+bool PartitionLedger::is_emptied_by_repair(const ShadowBatch& batch, int64_t size) const {
+  if (cleaned_below_ == 0 || size != int64_t{kBatchHeaderSize} || batch.control) return false;
+  const ShadowBatch* marker = marker_of(*this, batch);
+  return marker && marker->aborts;
 }
 
 bool PartitionLedger::has_diverged_log() const {
