@@ -54,6 +54,14 @@ def assert_topic_is_whole(broker):
     assert "123456789" in moldau(broker, "topic", "describe", "orders").stdout
 
 
+def recover_from(broker, controller):
+    backup = broker.folder / "node.backup"
+    run([MOLDAU, "metadata", "backup", backup, "--config", broker.write_properties()], check=True)
+    run([MOLDAU, "quorum", "recover", backup, "--config", controller.write_properties()], check=True)
+    controller.launch()
+    assert_topic_is_whole(broker.start())
+
+
 @case()
 def a_wiped_controller_cannot_truncate_extend_or_replace_a_brokers_metadata(context):
     controller, broker, end = stop_and_replace_disk(context)
@@ -76,11 +84,7 @@ def a_wiped_controller_cannot_truncate_extend_or_replace_a_brokers_metadata(cont
 
     controller.kill9()
     shutil.move(controller.data / METADATA, controller.folder)
-    backup = broker.folder / "node.backup"
-    run([MOLDAU, "metadata", "backup", backup, "--config", broker.write_properties()], check=True)
-    run([MOLDAU, "quorum", "recover", backup, "--config", controller.write_properties()], check=True)
-    controller.launch()
-    assert_topic_is_whole(broker.start())
+    recover_from(broker, controller)
 
 
 @case()
@@ -104,3 +108,9 @@ def a_broker_that_returns_late_does_not_extend_its_log_from_a_wiped_controller(c
     broker.launch()
     assert_refuses(broker, "another record")
     assert metadata_files(broker) == before
+
+
+@case()
+def a_controller_without_a_log_directory_is_recovered_from_a_broker(context):
+    controller, broker, _ = stop_and_replace_disk(context)
+    recover_from(broker, controller)
