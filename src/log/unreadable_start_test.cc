@@ -74,6 +74,19 @@ TEST(UnreadableStart, TheMarkerOfACleanStopIsRemoved) {
   EXPECT_FALSE(node.disk.exists(path).value());
 }
 
+TEST(UnreadableStart, TheRecordsAroundABadBlockAreFlushed) {
+  test::Fixture node;
+  node.options.segment_bytes = 1 << 20;
+  ASSERT_TRUE(node.open(Offset(0), true));
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(node.append({.value_bytes = 1000}));
+  node.how.witnessed = extent_of(*node.log);
+  node.disk->make_unreadable(node.log->directory() + "/" + offset_file_name(Offset(0), kLogSuffix), 8192);
+  ASSERT_TRUE(node.open(Offset(0)));
+  ASSERT_TRUE(node.flush());
+  EXPECT_EQ(node.log->recovery_point(), Offset(20));
+  EXPECT_EQ(node.log->damage().ranges().size(), 1);
+}
+
 TEST(UnreadableStart, TheOnlyCopyAndAFailedDiskStayAsTheyAre) {
   for (const bool only_copy : {true, false}) {
     StoppedDirectory node(true);

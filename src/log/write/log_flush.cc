@@ -3,12 +3,34 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "io/bad_blocks.h"
 #include "log/segment/segment.h"
 #include "log/segment/segment_scan.h"
 #include "log/state/checkpoint_files.h"
 #include "log/write/log_flusher.h"
 
 namespace moldau {
+namespace {
+
+// In a damaged segment, unreadable blocks are left to the repair.
+io::IoStatus rewrite_chunk(io::File& file, int64_t position, MutableBytes chunk, bool damaged) {
+  const auto whole = file.read_at(position, chunk);
+  if (whole) return file.write_at(position, Bytes(chunk).first(*whole));
+  if (!damaged) return std::unexpected(whole.error());
+  TRY_ASSIGN(io::PartialRead read, io::read_past_bad_blocks(file, position, chunk));
+  std::vector<int64_t> stops = std::move(read.bad_blocks);
+  stops.push_back(position + static_cast<int64_t>(read.bytes));
+  int64_t from = position;
+  for (const int64_t stop : stops) {
+    if (from < stop)
+      TRY(file.write_at(from, Bytes(chunk).subspan(static_cast<size_t>(from - position),
+                                                   static_cast<size_t>(stop - from))));
+    from = stop + io::kBadBlockBytes;
+  }
+  return {};
+}
+
+}  // namespace
 
 // Writing the bytes makes their pages dirty again. If the page cache has lost them meanwhile, what was read is what the disk
 // holds, and the checksums tell.
@@ -19,8 +41,7 @@ io::IoStatus FlushWork::rewrite(const Records& records, io::File& file) {
       static_cast<size_t>(std::min(kChunkBytes, records.rewrite_to - records.rewrite_from)));
   for (int64_t at = records.rewrite_from; at < records.rewrite_to; at += kChunkBytes) {
     const auto length = static_cast<size_t>(std::min(kChunkBytes, records.rewrite_to - at));
-    TRY_ASSIGN(const size_t read, file.read_at(at, MutableBytes(chunk).first(length)));
-    TRY(file.write_at(at, Bytes(chunk).first(read)));
+    TRY(rewrite_chunk(file, at, MutableBytes(chunk).first(length), records.damaged));
   }
   // The modification time is the age of a segment without timestamps. An append meanwhile has rightly changed it.
   if (before && file.size() == before->size) (void)files_->set_modified(records.path, before->modified_ms);
