@@ -4,6 +4,7 @@
 
 #include "log/parts/log_examiner.h"
 #include "log/removed/removed_batches.h"
+#include "log/segment/segment_scan.h"
 
 namespace moldau {
 
@@ -119,6 +120,45 @@ io::IoStatus ListedSegments::restore_lost(Offset durable_end) {
   for (const DamagedRange& range : ranges)
     if (!names_.contains(offset_file_name(range.segment, kLogSuffix)))
       log_.damage.set_ranges(range.segment, {});
+  return {};
+}
+
+// The range is stored at once, because the empty file hides the gap from the next start.
+io::IoStatus ListedSegments::add_unlisted_loss(Offset base) {
+  TRY(add_empty_file(base));
+  record_lost(log_.segments.floor(base), "the file is missing");
+  return log_.manifest_update().write({});
+}
+
+// After a crash, the stored log start offset may lag. A follower then learns the right one from its leader.
+io::IoStatus ListedSegments::restore_lost_head() {
+  if (log_.segments.empty() || log_.options.may_be_remote() || (how_.only_copy && !how_.clean_shutdown))
+    return {};
+  // Each as low as a segment can reach, because the log start offset may lie inside a batch.
+  constexpr int kMaxFiles = 1000;
+  for (int i = 0; i < kMaxFiles && log_.segments.front().base > how_.log_start; ++i)
+    TRY(add_unlisted_loss(std::max(Offset(0), log_.segments.front().base - int64_t{INT32_MAX})));
+  return {};
+}
+
+// A follower may have copied a gap from its leader. The repair then confirms it.
+io::IoStatus ListedSegments::restore_gaps(Offset durable_end) {
+  const SegmentSet& segments = log_.segments;
+  if (how_.only_copy && (log_.options.cleanup_compact || how_.cleaned_to)) return {};
+  const Offset dense_from = std::max(how_.log_start, how_.cleaned_to.value_or(Offset(0)));
+  for (size_t i = 0; i + 1 < segments.count() && segments.end_of(i) <= durable_end; ++i) {
+    const Segment& segment = segments[i];
+    if (segment.size == 0 || segments.end_of(i) <= dense_from) continue;
+    TRY_ASSIGN(const auto file,
+               log_.files.disk().open(log_.files.path(segment.base, kLogSuffix), io::OpenMode::kRead));
+    const auto scanned =
+        scan_segment(*file, 0, segment.size, {.base = segment.base}, [](const ScannedBatch&) {});
+    if (!scanned || !scanned->problem.empty()) {
+      log_.damage.suspect(segment.base);
+    } else if (scanned->next < segments.end_of(i)) {
+      TRY(add_unlisted_loss(scanned->next));
+    }
+  }
   return {};
 }
 

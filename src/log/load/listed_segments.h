@@ -1,5 +1,5 @@
 // ListedSegments: compares the segments that a start has found with those that the manifest lists. What is listed and absent is lost.
-// Without a current manifest, only the indexes can show a loss. Blocking.
+// Without a current manifest, only the indexes and unexplained gaps can show a loss. Blocking.
 #pragma once
 #include <set>
 #include <string>
@@ -26,6 +26,9 @@ class ListedSegments {
   io::IoStatus set_aside_unlisted(RemovedBatches& removed);
   // Gives each lost segment an empty file and a damaged range. A lost end of the log is left to recovery.
   io::IoStatus restore_lost(Offset durable_end);
+  // If the manifest is lost too, the same for offsets that no segment has: from the log start offset, and between segments.
+  io::IoStatus restore_lost_head();
+  io::IoStatus restore_gaps(Offset durable_end);
   // Examines the closed segments that had damage, or whose size has changed.
   io::IoStatus check_closed(RemovedBatches& removed);
   // Lists the log as it was loaded.
@@ -35,6 +38,7 @@ class ListedSegments {
   io::IoResult<std::vector<Offset>> indexes_without_segment(Offset durable_end) const;
   io::IoResult<bool> ends_before(size_t index, std::optional<Offset> offset) const;
   io::IoStatus add_empty_file(Offset base);
+  io::IoStatus add_unlisted_loss(Offset base);
   io::IoStatus examine(size_t index, RemovedBatches& removed);
   void record_lost(size_t index, std::string reason);
 

@@ -183,10 +183,48 @@ TEST_F(ManifestTest, AnOldCopyOrAFlippedBitRaisesNoFalseAlarm) {
       ASSERT_TRUE(harmed.disk->replace(in_log(kManifestFile), as_bytes(old_copy)));
     else
       harmed.disk->flip_bit(in_log(kManifestFile), byte);
-    ASSERT_TRUE(harmed.open());
+    ASSERT_TRUE(harmed.open(std::nullopt, false, Offset(20)));
     EXPECT_FALSE(harmed.log->damage().any()) << byte;
     EXPECT_EQ(std::pair(harmed.log->log_start(), harmed.log->log_end()), std::pair(Offset(20), Offset(60)));
   }
+}
+
+TEST_F(ManifestTest, SegmentsThatAreLostTogetherWithItShow) {
+  ASSERT_TRUE(trim(Offset(3)) && close() && disk->remove(in_log(kManifestFile)));
+  for (const int base : {0, 30}) remove_segment(*disk, Offset(base));
+  for (const bool clean : {true, false}) {
+    Fixture harmed(disk->clone(1));
+    for (int start = 0; start < 2; ++start) {
+      ASSERT_TRUE(harmed.open(Offset(60), clean));
+      EXPECT_EQ(harmed.log->log_start(), Offset(3));
+      EXPECT_EQ(damaged_spans(*harmed.log), (Spans{{0, 10}, {30, 40}}));
+    }
+  }
+}
+
+TEST_F(ManifestTest, ItsLossOutlastsAStartThatFails) {
+  ASSERT_TRUE(close() && disk->remove(in_log(kManifestFile)));
+  remove_segment(*disk, Offset(0));
+  std::vector<std::unique_ptr<SimFileSystem>> images;
+  disk->observe([&](DiskCall call, const std::string&) {
+    if (call == DiskCall::kRead) images.push_back(disk->clone(1));
+  });
+  ASSERT_TRUE(open(Offset(60), true));
+  disk->observe({});
+  ASSERT_FALSE(images.empty());
+  for (auto& image : images) {
+    Fixture next(std::move(image));
+    ASSERT_TRUE(next.open(Offset(60)));
+    EXPECT_EQ(damaged_spans(*next.log), (Spans{{0, 10}}));
+  }
+}
+
+TEST_F(ManifestTest, ItsLossMakesNoDamageOfWhatCompactionHasRemoved) {
+  options.segment_bytes = 900;
+  ASSERT_TRUE(compact());
+  how.cleaned_to = log->cleaned_to();
+  ASSERT_TRUE(close() && disk->remove(in_log(kManifestFile)) && open(Offset(60), true));
+  EXPECT_EQ(damaged_spans(*log), Spans());
 }
 
 TEST_F(ManifestTest, ASegmentFromBeforeACompactionIsNotServed) {

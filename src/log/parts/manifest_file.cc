@@ -39,9 +39,13 @@ io::IoResult<ManifestFile::Found> ManifestFile::load(const std::set<std::string>
   }
   if (!mark || slot_.sequence < *mark || content().segments.empty() || scope_ != ManifestScope::kEverything) {
     slot_.manifest = {.state = {.damage = content().state.damage}};
-    return mark > 0 && scope_ == ManifestScope::kEverything
-               ? Found::kDamaged
-               : Found::kUnmarked;  // the first write is not synced
+    if (mark <= 0 || scope_ != ManifestScope::kEverything)
+      return Found::kUnmarked;  // the first write is not synced
+    // The mark stays, so that a start that fails does not hide the loss from the next one.
+    mark_ = mark;
+    slot_.sequence = std::max(slot_.sequence, mark.value_or(0));
+    unwritten_ = true;
+    return Found::kDamaged;
   }
   mark_ = mark;
   log_start_ = content().state.log_start.value;

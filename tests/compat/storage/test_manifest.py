@@ -3,12 +3,12 @@ import time
 
 import pytest
 from compat.copies.nodes import filled_topic, new_cluster
-from compat.copies.records import PATIENCE_S, expect_kept, write, write_many
+from compat.copies.records import PATIENCE_S, expect_kept, expect_served, stored, write, write_many
 from compat.tiered.support import EARLIEST, LATEST, listed, local_bases
 from harness import released
 from harness.batches import batch
 from harness.commands import moldau, receive
-from harness.topics import create_on
+from harness.topics import create, create_on, move_leaders
 from harness.waiting import wait_until
 
 FIRST_SEGMENT = f"t-0/{0:020}.log"
@@ -58,6 +58,43 @@ def test_a_wrong_epoch_file_of_the_leader_truncates_no_follower(context):
     cluster.in_sync("t", 3)
     expect_kept(cluster, "t", records, intact=[1, 2, 3])
     assert not any("t-0: truncating" in broker.log.read_text() for broker in cluster.brokers.values())
+
+
+def cluster_with_segments(context, policy="delete"):
+    cluster = new_cluster(context, 3, {"log.retention.check.interval.ms": "100", "log.initial.task.delay.ms": "0"}).start()
+    create(cluster, "t", [1, 2, 3], configs={"internal.segment.bytes": "800", "cleanup.policy": policy, "min.compaction.lag.ms": "3600000"})
+    return cluster, [write(cluster.brokers[1], "t", b"value", b"key %d" % n) for n in range(50)]
+
+
+@pytest.mark.parametrize("policy", ["delete", "compact"])
+def test_segments_that_are_lost_with_the_manifest_are_repaired(context, policy):
+    cluster, records = cluster_with_segments(context, policy)
+    node = cluster.brokers[1]
+    node.stop()
+    bases = local_bases(node, "t")
+    for pattern in ("manifest", f"{bases[0]:020}.*", f"{bases[2]:020}.*"):
+        for path in (node.data / "t-0").glob(pattern):
+            if path.suffix != ".cleaned":
+                path.unlink()
+    node.start()
+    wait_until(lambda: stored(node, "t") == records, PATIENCE_S, "the repair")
+    move_leaders(cluster, "t", to=1)
+    expect_kept(cluster, "t", records, intact=[1, 2, 3])
+
+
+def test_deleted_segments_stay_deleted_if_all_that_knew_it_is_lost(context):
+    cluster, records = cluster_with_segments(context)
+    node = cluster.brokers[1]
+    trim(node, 25)
+    wait_until(lambda: local_bases(node, "t")[0] > 0, PATIENCE_S, "a deleted segment")
+    node.stop()
+    for path in (node.data / "t-0/manifest", node.data / "t-0/leader-epoch-checkpoint", *node.data.glob("log-start-offset-checkpoint*")):
+        path.unlink()
+    node.start()
+    cluster.in_sync("t", 3)
+    move_leaders(cluster, "t", to=1)
+    expect_served(cluster, "t", records[25:])
+    moldau(node, "storage", "damage")
 
 
 def test_trimmed_records_stay_deleted_without_the_checkpoint(context):
