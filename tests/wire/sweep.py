@@ -13,7 +13,7 @@ VALUES = {
     "records": (b"", b"\x00" * 70, None),
     "float64": (-1.0, 0.0, 0.5, 1e300, float("inf"), float("nan")),
 }
-FIRST_OWN_TAG = 56  # Apache Kafka skips these fields
+FIRST_OWN_TAG = 32  # Moldau counts its tags down from 63, and Apache Kafka skips them
 
 
 def values_of(field):
