@@ -85,6 +85,7 @@ OF_COORDINATORS = ALLOWED | {
         (r"a member: active_tasks = doubled: ", "Kafka throws at a subtopology that is listed twice; Moldau merges the lists"),
         (r"^the second member: topology\..*error_code is 130, Kafka's 42", "Moldau validates a topology before it compares it with the group's"),
         (r"active_tasks\S* = .*: \.\w+_tasks is \[.*Kafka's null", "docs/reference/differences.md: a member that reports other tasks gets its own again"),
+        (r"^a (static )?member: .*: \.\w+_tasks is \[.*Kafka's null", "docs/reference/differences.md: a new epoch comes with the tasks"),
     ],
     "StreamsGroupTopologyDescriptionUpdate": [
         (r"error_code is (0|25|42|69), Kafka's 35|error_message is null", "docs/reference/differences.md: descriptions need no plugin"),
