@@ -79,7 +79,8 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
   const bool dense = !rules_.compacted && frame.magic == kMagic2;
   const Offset without_jump = next_ + (frame.next_offset() - frame.base_offset);
   const bool jumps = frame.base_offset > next_;
-  if (waiting_.empty() && jumps && !frame.wrapper && without_jump == rules_.batch_end) return true;
+  if (waiting_.empty() && jumps && !after_damage && !frame.wrapper && without_jump == rules_.batch_end)
+    return true;
   const int64_t next_position = waiting_.empty() ? end_position_ : waiting_[0].position;
   const bool before_damage = next_position > batch.end_position();
   // A zeroed sector that ends in the base offset lowers it. Between gaps, only a successor that adjoins can rule that out.

@@ -299,6 +299,15 @@ TEST_F(ManifestTest, ABatchInsideATornBatchDoesNotBecomeARecord) {
   EXPECT_FALSE(log->damage().any());
 }
 
+TEST_F(ManifestTest, ABatchBehindTheDamagedLastListedOneStays) {
+  const int64_t listed_size = log->segments().back().size;
+  ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(2)}));
+  disk->flip_bit(log_file(Offset(50)), listed_size - 1);
+  ASSERT_TRUE(open());
+  EXPECT_EQ(log->log_end(), Offset(61));
+  EXPECT_EQ(damaged_spans(*log), (Spans{{59, 60}}));
+}
+
 TEST_F(ManifestTest, ItIsWrittenOnAFullDisk) {
   disk->set_capacity(disk->used_bytes());
   ASSERT_TRUE(trim(Offset(15)));
