@@ -175,7 +175,7 @@ def variants(api, versions):
 
 def sweep(context, listener, selected):
     target, failures, sent = Target(context, 0), [], 0
-    cpu_limit = max(MIN_CPU_LIMIT_S, CPU_LIMIT_IN_REFERENCES * target.reference_cpu_seconds())
+    cpu_limit = max(MIN_CPU_LIMIT_S, CPU_LIMIT_IN_REFERENCES * target.reference_cpu_seconds()) * (2 if context.sanitized else 1)
     by_key = {api.key: api for api in Apis.all()}
     for served in call(getattr(target.node, listener), "ApiVersions", 0, {})["api_keys"]:
         api = by_key[served["api_key"]]
