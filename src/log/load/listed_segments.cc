@@ -64,6 +64,7 @@ io::IoStatus ListedSegments::add_empty_file(Offset base) {
   SegmentSet& segments = log_.segments;
   TRY(log_.files.disk().open(log_.files.path(base, kLogSuffix), io::OpenMode::kCreate));
   names_.insert(offset_file_name(base, kLogSuffix));
+  --absent_;
   log_.durable.names_pending = true;
   Segment& segment = segments.add(std::make_unique<Segment>(base));
   segment.touched_ms =
@@ -130,25 +131,41 @@ io::IoStatus ListedSegments::add_unlisted_loss(Offset base) {
   return log_.manifest_update().write({});
 }
 
-// After a crash, the stored log start offset may lag. A follower then learns the right one from its leader.
-io::IoStatus ListedSegments::restore_lost_head() {
-  if (log_.segments.empty() || log_.options.may_be_remote() || (how_.only_copy && !how_.clean_shutdown))
-    return {};
-  // Each as low as a segment can reach, because the log start offset may lie inside a batch.
+void ListedSegments::count_absent(const ManifestMark& mark) {
+  const std::string swap_suffix = std::string(kLogSuffix).append(kSwapSuffix);
+  std::set<Offset> present;
+  for (const std::string& name : names_) {
+    const auto base =
+        name.ends_with(kLogSuffix) || name.ends_with(swap_suffix) ? offset_of_file_name(name) : std::nullopt;
+    if (base && *base >= mark.first_segment && *base <= mark.last_segment) present.insert(*base);
+  }
+  absent_ = mark.segments - std::ssize(present);
+}
+
+io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark) {
+  if (log_.segments.empty()) return {};
+  TRY(restore_head(mark.first_segment));
+  return absent_ > 0 ? restore_gaps(mark) : io::IoStatus();
+}
+
+// Each file begins as low as a segment can reach, because the log start offset may lie inside a batch.
+io::IoStatus ListedSegments::restore_head(Offset first) {
   constexpr int kMaxFiles = 1000;
-  for (int i = 0; i < kMaxFiles && log_.segments.front().base > how_.log_start; ++i)
-    TRY(add_unlisted_loss(std::max(Offset(0), log_.segments.front().base - int64_t{INT32_MAX})));
+  for (int i = 0; i < kMaxFiles && log_.segments.front().base > std::max(first, how_.log_start); ++i)
+    TRY(add_unlisted_loss(std::max(first, log_.segments.front().base - int64_t{INT32_MAX})));
   return {};
 }
 
-// A follower may have copied a gap from its leader. The repair then confirms it.
-io::IoStatus ListedSegments::restore_gaps(Offset durable_end) {
+// Any gap may be the lost segment. The repair confirms those that compaction has left.
+io::IoStatus ListedSegments::restore_gaps(const ManifestMark& mark) {
   const SegmentSet& segments = log_.segments;
-  if (how_.only_copy && (log_.options.cleanup_compact || how_.cleaned_to)) return {};
-  const Offset dense_from = std::max(how_.log_start, how_.cleaned_to.value_or(Offset(0)));
-  for (size_t i = 0; i + 1 < segments.count() && segments.end_of(i) <= durable_end; ++i) {
+  for (size_t i = 0; i + 1 < segments.count() && segments[i].base < mark.last_segment; ++i) {
     const Segment& segment = segments[i];
-    if (segment.size == 0 || segments.end_of(i) <= dense_from) continue;
+    if (segments.end_of(i) <= std::max(mark.first_segment, how_.log_start)) continue;
+    if (segment.size == 0) {
+      record_lost(i, "the file is missing");
+      continue;
+    }
     TRY_ASSIGN(const auto file,
                log_.files.disk().open(log_.files.path(segment.base, kLogSuffix), io::OpenMode::kRead));
     const auto scanned =

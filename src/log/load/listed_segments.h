@@ -1,5 +1,5 @@
 // ListedSegments: compares the segments that a start has found with those that the manifest lists. What is listed and absent is lost.
-// Without a current manifest, only the indexes and unexplained gaps can show a loss. Blocking.
+// Without a current manifest, only its mark and the indexes can show a loss. Blocking.
 #pragma once
 #include <set>
 #include <string>
@@ -26,9 +26,9 @@ class ListedSegments {
   io::IoStatus set_aside_unlisted(RemovedBatches& removed);
   // Gives each lost segment an empty file and a damaged range. A lost end of the log is left to recovery.
   io::IoStatus restore_lost(Offset durable_end);
-  // If the manifest is lost too, the same for offsets that no segment has: from the log start offset, and between segments.
-  io::IoStatus restore_lost_head();
-  io::IoStatus restore_gaps(Offset durable_end);
+  // If the manifest is lost, its mark tells how many segments are. Call the first before any file changes.
+  void count_absent(const ManifestMark& mark);
+  io::IoStatus restore_absent(const ManifestMark& mark);
   // Examines the closed segments that had damage, or whose size has changed.
   io::IoStatus check_closed(RemovedBatches& removed);
   // Lists the log as it was loaded.
@@ -39,6 +39,8 @@ class ListedSegments {
   io::IoResult<bool> ends_before(size_t index, std::optional<Offset> offset) const;
   io::IoStatus add_empty_file(Offset base);
   io::IoStatus add_unlisted_loss(Offset base);
+  io::IoStatus restore_head(Offset first);
+  io::IoStatus restore_gaps(const ManifestMark& mark);
   io::IoStatus examine(size_t index, RemovedBatches& removed);
   void record_lost(size_t index, std::string reason);
 
@@ -46,6 +48,7 @@ class ListedSegments {
   const LogOpen& how_;
   std::set<std::string>& names_;
   const LogManifest& manifest_ = log_.manifest->content();
+  int64_t absent_ = 0;  // segments that the mark counts, and that have no file yet
 };
 
 }  // namespace moldau

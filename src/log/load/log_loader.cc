@@ -43,8 +43,12 @@ io::IoStatus LogLoader::load_files() {
   TRY(list());
   TRY_ASSIGN(const auto found, log_.manifest->load(names_));
   manifest_lost_ = found == ManifestFile::Found::kDamaged;
-  if (manifest_lost_)
+  const ManifestMark mark = log_.manifest->mark().value_or(ManifestMark());
+  if (manifest_lost_) {
     warn("the manifest is missing, damaged or an old copy; rebuilding it from the directory");
+    listed_.count_absent(mark);
+    how_.log_start = std::max(how_.log_start, mark.log_start);
+  }
   TRY(tidy());
   TRY_ASSIGN(const Format3Files older, read_format3_files(log_.files, names_));
   TRY(listed_.set_aside_unlisted(removed_));
@@ -54,7 +58,7 @@ io::IoStatus LogLoader::load_files() {
   TRY(listed_.restore_lost(std::max(durable_end_, how_.cleaned_to.value_or(Offset(0)))));
   TRY(remove_orphans());
   TRY(listed_.is_current() ? adopt_listed_epochs() : read_epochs());
-  if (manifest_lost_) TRY(doubt_absent_offsets());
+  if (manifest_lost_) TRY(listed_.restore_absent(mark));
   TRY(listed_.check_closed(removed_));
   // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
   if (how_.never_compacted) contiguous_from_ = how_.recovery_point.value_or(Offset(0));
@@ -65,15 +69,6 @@ io::IoStatus LogLoader::load_files() {
   TRY(finish());
   TRY(listed_.relist());
   return remove_names(older.names);
-}
-
-// What took the manifest may have taken segments too. As a leader, this log would then make the others delete theirs.
-io::IoStatus LogLoader::doubt_absent_offsets() {
-  if (const auto first = log_.epochs->earliest();
-      first && !log_.epochs.unwritten() && !log_.segments.empty() && !log_.options.may_be_remote())
-    how_.log_start = std::max(how_.log_start, std::min(first->start, log_.segments.front().base));
-  TRY(listed_.restore_lost_head());
-  return listed_.restore_gaps(durable_end_);
 }
 
 io::IoStatus LogLoader::complete_restart() {

@@ -38,7 +38,6 @@ class LogLoader {
   io::IoStatus remove_replaced(const std::string& swap);
   io::IoStatus find_segments();
   io::IoStatus remove_orphans();
-  io::IoStatus doubt_absent_offsets();
   io::IoStatus complete_restart();
   void adopt_manifest(const Format3Files& older);
   io::IoStatus adopt_listed_epochs();

@@ -89,6 +89,9 @@ struct ManifestTest : testing::Test, Fixture {
     ASSERT_TRUE(whole.open(Offset(60)));
     const Spans before = damaged_spans(*whole.log);
     ASSERT_TRUE(before.empty() || before == known) << whole.lines.text();
+    Fixture unlisted(image.clone(1));
+    ASSERT_TRUE(unlisted.disk->remove(in_log(kManifestFile)) && unlisted.open(Offset(0)));
+    if (known.empty()) ASSERT_EQ(damaged_spans(*unlisted.log), Spans()) << unlisted.lines.text();
     const auto segments = whole.log->segments();
     for (size_t i = 0; i + 1 < segments.size() && segments[i + 1].base <= kept_end; ++i) {
       const Offset base = segments[i].base, end = segments[i + 1].base;
@@ -183,7 +186,7 @@ TEST_F(ManifestTest, AnOldCopyOrAFlippedBitRaisesNoFalseAlarm) {
       ASSERT_TRUE(harmed.disk->replace(in_log(kManifestFile), as_bytes(old_copy)));
     else
       harmed.disk->flip_bit(in_log(kManifestFile), byte);
-    ASSERT_TRUE(harmed.open(std::nullopt, false, Offset(20)));
+    ASSERT_TRUE(harmed.open());
     EXPECT_FALSE(harmed.log->damage().any()) << byte;
     EXPECT_EQ(std::pair(harmed.log->log_start(), harmed.log->log_end()), std::pair(Offset(20), Offset(60)));
   }
@@ -194,6 +197,7 @@ TEST_F(ManifestTest, SegmentsThatAreLostTogetherWithItShow) {
   for (const int base : {0, 30}) remove_segment(*disk, Offset(base));
   for (const bool clean : {true, false}) {
     Fixture harmed(disk->clone(1));
+    harmed.how.only_copy = true;
     for (int start = 0; start < 2; ++start) {
       ASSERT_TRUE(harmed.open(Offset(60), clean));
       EXPECT_EQ(harmed.log->log_start(), Offset(3));
@@ -225,6 +229,16 @@ TEST_F(ManifestTest, ItsLossMakesNoDamageOfWhatCompactionHasRemoved) {
   how.cleaned_to = log->cleaned_to();
   ASSERT_TRUE(close() && disk->remove(in_log(kManifestFile)) && open(Offset(60), true));
   EXPECT_EQ(damaged_spans(*log), Spans());
+}
+
+TEST_F(ManifestTest, ACompactedSegmentThatIsLostTogetherWithItShows) {
+  options.segment_bytes = 900;
+  ASSERT_TRUE(compact());
+  how.cleaned_to = log->cleaned_to();
+  ASSERT_TRUE(close() && disk->remove(in_log(kManifestFile)));
+  remove_segment(*disk, Offset(20));
+  ASSERT_TRUE(open(Offset(60), true));
+  EXPECT_TRUE(log->damage().contains(Offset(20)) && log->damage().contains(Offset(25)));
 }
 
 TEST_F(ManifestTest, ASegmentFromBeforeACompactionIsNotServed) {

@@ -97,14 +97,29 @@ std::optional<ManifestSlot> parse_manifest_file(std::string_view content) {
   return first;
 }
 
-std::string manifest_mark_name(int64_t sequence) {
-  return offset_file_name(Offset(kFirstMarkNumber + sequence), kManifestMarkSuffix);
+ManifestMark ManifestMark::of(const ManifestSlot& slot) {
+  const std::vector<ListedSegment>& listed = slot.manifest.segments;
+  return {slot.sequence, slot.manifest.state.log_start, listed.front().base, listed.back().base,
+          std::ssize(listed)};
 }
 
-std::optional<int64_t> parse_manifest_mark_name(std::string_view name) {
+std::string manifest_mark_name(const ManifestMark& mark) {
+  return offset_file_name(Offset(kFirstMarkNumber + mark.sequence),
+                          fmt::format(".{}-{}-{}-{}{}", mark.log_start.value, mark.first_segment.value,
+                                      mark.last_segment.value, mark.segments, kManifestMarkSuffix));
+}
+
+std::optional<ManifestMark> parse_manifest_mark_name(std::string_view name) {
   const auto number = name.ends_with(kManifestMarkSuffix) ? offset_of_file_name(name) : std::nullopt;
   if (!number || number->value < kFirstMarkNumber) return std::nullopt;
-  return number->value - kFirstMarkNumber;
+  ManifestMark mark{.sequence = number->value - kFirstMarkNumber};
+  std::string_view rest = name.substr(name.find('.') + 1);
+  for (int64_t* value :
+       {&mark.log_start.value, &mark.first_segment.value, &mark.last_segment.value, &mark.segments}) {
+    const std::string_view word = take_until(rest, '-');
+    if (std::from_chars(word.begin(), word.end(), *value).ec != std::errc()) return std::nullopt;
+  }
+  return manifest_mark_name(mark) == name ? std::optional(mark) : std::nullopt;
 }
 
 }  // namespace moldau

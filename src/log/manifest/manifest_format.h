@@ -25,8 +25,19 @@ struct ManifestSlot {
 std::string format_manifest_slot(const ManifestSlot& slot);
 std::optional<ManifestSlot> parse_manifest_file(std::string_view content);  // the latest intact slot
 
-// The mark names the sequence that the manifest has at least, so an old copy or a lost slot shows.
-std::string manifest_mark_name(int64_t sequence);
-std::optional<int64_t> parse_manifest_mark_name(std::string_view name);
+// The mark's name outlines the manifest, and so outlasts its loss.
+struct ManifestMark {
+  static ManifestMark of(const ManifestSlot& slot);  // which lists a segment
+  auto operator<=>(const ManifestMark&) const = default;
+
+  int64_t sequence = 0;  // the manifest has at least this one, so an old copy or a lost slot shows
+  Offset log_start{0};
+  Offset first_segment{0};
+  Offset last_segment{0};
+  int64_t segments = 0;
+};
+
+std::string manifest_mark_name(const ManifestMark& mark);
+std::optional<ManifestMark> parse_manifest_mark_name(std::string_view name);
 
 }  // namespace moldau

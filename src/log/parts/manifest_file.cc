@@ -30,26 +30,27 @@ io::IoResult<std::string> read_manifest_file(io::FileSystem& files, const std::s
 }  // namespace
 
 io::IoResult<ManifestFile::Found> ManifestFile::load(const std::set<std::string>& names) {
-  std::optional<int64_t> mark;
+  std::optional<ManifestMark> mark;
   for (const std::string& name : names) mark = std::max(mark, parse_manifest_mark_name(name));
   if (names.contains(std::string(kManifestFile))) {
     TRY_ASSIGN(const std::string content, read_manifest_file(files_, directory_));
     slot_ = parse_manifest_file(content).value_or(ManifestSlot());
     slot_bytes_ = std::max<int64_t>(1, std::ssize(content) / 2);
   }
-  if (!mark || slot_.sequence < *mark || content().segments.empty() || scope_ != ManifestScope::kEverything) {
+  if (!mark || slot_.sequence < mark->sequence || content().segments.empty() ||
+      scope_ != ManifestScope::kEverything) {
     slot_.manifest = {.state = {.damage = content().state.damage}};
-    if (mark <= 0 || scope_ != ManifestScope::kEverything)
+    if (!mark || mark->sequence == 0 || scope_ != ManifestScope::kEverything)
       return Found::kUnmarked;  // the first write is not synced
     // The mark stays, so that a start that fails does not hide the loss from the next one.
     mark_ = mark;
-    slot_.sequence = std::max(slot_.sequence, mark.value_or(0));
+    slot_.sequence = std::max(slot_.sequence, mark->sequence);
     unwritten_ = true;
     return Found::kDamaged;
   }
   mark_ = mark;
   log_start_ = content().state.log_start.value;
-  if (slot_.sequence == *mark) return Found::kCurrent;
+  if (slot_.sequence == mark->sequence) return Found::kCurrent;
   // The last process may have died before its sync, or seen it fail.
   slot_.sequence -= slot_.unsynced == 0 ? 1 : 0;
   unwritten_ = true;
@@ -80,7 +81,7 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how) {
                                     (how == ManifestWrite::kLazy || manifest.end == before.end));
   const bool synced = unwritten_ || !may_lag;
   io::IoStatus done = write(synced);
-  if (done && !manifest.segments.empty() && mark_ != slot_.sequence) {
+  if (done && !manifest.segments.empty() && mark_ != ManifestMark::of(slot_)) {
     done = update_mark(synced);
     if (has_error(done, io::IoError::Kind::kNoSpace)) done = {};  // an older mark, or none, is safe
   }
@@ -138,16 +139,19 @@ io::IoStatus ManifestFile::create_file(const std::string& bytes, bool synced) {
 }
 
 io::IoStatus ManifestFile::update_mark(bool synced) {
-  const std::string wanted = path(manifest_mark_name(slot_.sequence));
-  const bool was_durable = mark_ > 0;
+  const ManifestMark mark = ManifestMark::of(slot_);
+  const std::string wanted = path(manifest_mark_name(mark));
+  // The old name may return after a power loss, unless it counts segments that are about to go.
+  const bool may_lag = mark_ && mark_->sequence > 0 && mark_->first_segment == mark.first_segment &&
+                       mark_->segments <= mark.segments;
   io::IoStatus renamed = mark_ ? files_.rename(path(manifest_mark_name(*mark_)), wanted) : io::IoStatus();
   if (!mark_ || has_error(renamed, io::IoError::Kind::kNotFound)) {
     TRY(files_.open(wanted, io::OpenMode::kCreate));
   } else if (!renamed) {
     return renamed;
   }
-  mark_ = slot_.sequence;
-  return synced && !was_durable ? files_.sync_dir(directory_) : io::IoStatus();
+  mark_ = mark;
+  return synced && !may_lag ? files_.sync_dir(directory_) : io::IoStatus();
 }
 
 io::IoStatus ManifestFile::remove_mark() {
@@ -174,7 +178,7 @@ io::IoResult<std::optional<Uuid>> corrected_topic_id(io::FileSystem& files, cons
   if (!slot || slot->manifest.topic_id == Uuid() || slot->manifest.topic_id == assumed) return std::nullopt;
   TRY_ASSIGN(const auto entries, files.list(directory));
   for (const io::DirectoryEntry& entry : entries)
-    if (const auto mark = parse_manifest_mark_name(entry.name); mark && *mark <= slot->sequence)
+    if (const auto mark = parse_manifest_mark_name(entry.name); mark && mark->sequence <= slot->sequence)
       return slot->manifest.topic_id;
   return std::nullopt;
 }

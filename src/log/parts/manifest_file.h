@@ -40,6 +40,7 @@ class ManifestFile {
   // Blocking. `names` are the directory's files. Unless the manifest is current, only its damage is kept.
   io::IoResult<Found> load(const std::set<std::string>& names);
   const LogManifest& content() const { return slot_.manifest; }
+  const std::optional<ManifestMark>& mark() const { return mark_; }
   bool is_mark(std::string_view name) const { return mark_ && parse_manifest_mark_name(name) == mark_; }
   void set_directory(const std::string& directory) { directory_ = directory; }
 
@@ -70,7 +71,7 @@ class ManifestFile {
   uint64_t state_applied_ = 0;
   ManifestSlot slot_;
   int64_t slot_bytes_ = 0;  // 0: there is no file
-  std::optional<int64_t> mark_;
+  std::optional<ManifestMark> mark_;
   bool unwritten_ = false;
 };
 
