@@ -7,7 +7,13 @@
 namespace moldau {
 namespace {
 
-enum DamageRowKind : int64_t { kRangeRow = 1, kBadIndexesRow = 2, kDoubtRow = 3, kDirtyRow = 4 };
+enum DamageRowKind : int64_t {
+  kRangeRow = 1,
+  kBadIndexesRow = 2,
+  kDoubtRow = 3,
+  kDirtyRow = 4,
+  kPresumedRow = 5
+};
 
 }  // namespace
 
@@ -100,6 +106,7 @@ void LogDamage::forget(Offset from, Offset end) {
 }
 
 void LogDamage::changed() {
+  if (ranges_.empty() || ranges_.front().first >= presumed_end_) presumed_end_ = Offset(0);
   ++version_;
   if (listener_) listener_();
 }
@@ -112,6 +119,7 @@ std::vector<DamageRow> LogDamage::rows() const {
   for (const Offset segment : bad_indexes_) rows.push_back({kBadIndexesRow, segment.value, 0, 0});
   if (doubt_) rows.push_back({kDoubtRow, doubt_->from.value, doubt_->end.value, doubt_->transactions.value});
   if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
+  if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
   return rows;
 }
 
@@ -124,6 +132,7 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kBadIndexesRow) damage.bad_indexes_.insert(at);
     if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
+    if (row[0] == kPresumedRow) damage.presumed_end_ = at;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

@@ -55,6 +55,9 @@ class LogDamage {
   // False: nothing is damaged, suspected or in doubt.
   bool any() const { return !ranges_.empty() || !suspects_.empty() || !bad_indexes_.empty() || doubt_; }
 
+  // Nothing proves that the ranges below this offset had records. What no replica has of them was deleted.
+  Offset presumed_end() const { return presumed_end_; }
+
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
 
@@ -74,6 +77,7 @@ class LogDamage {
   bool hides_nothing(const DamagedRange& range) const {
     return range.first == range.end || range.end <= log_start_;
   }
+  void set_presumed_end(Offset end) { presumed_end_ = end; }  // before those ranges are set
   void set_log_start(Offset log_start);
   // A repair has brought records that compaction must see again, whatever its checkpoint says.
   Offset dirty_from() const { return dirty_from_; }
@@ -92,6 +96,7 @@ class LogDamage {
   std::set<Offset> bad_indexes_;
   std::optional<StateDoubt> doubt_;
   Offset log_start_{0};
+  Offset presumed_end_{0};
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;
   std::function<void()> listener_;

@@ -12,7 +12,7 @@ namespace moldau {
 namespace {
 
 // Rows of four numbers, then a line with their checksum.
-std::optional<std::vector<DamageRow>> parse_damaged_ranges(const std::string& text) {
+std::optional<std::vector<DamageRow>> parse_checked_rows(const std::string& text) {
   const std::string body = text.substr(0, text.rfind("crc32c "));
   if (text != fmt::format("{}crc32c {:08x}\n", body, crc32c(as_bytes(body)))) return std::nullopt;
   std::vector<DamageRow> rows;
@@ -56,9 +56,13 @@ io::IoResult<Format3Files> read_format3_files(const LogFiles& files, std::set<st
     found.names.push_back(name);
     if (truncation && !found.truncating_to) found.truncating_to = truncation;
     if (restart && name.ends_with(".epochs")) TRY(complete_format3_restart(files, names, *restart));
-    if (name != "damaged-ranges") continue;
+    if (name != "damaged-ranges" && name != "segment-list-start") continue;
     TRY_ASSIGN(const std::string text, files.disk().read_whole(files.path(name)));
-    found.damage = parse_damaged_ranges(text);
+    auto rows = parse_checked_rows(text);
+    if (name == "damaged-ranges")
+      found.damage = std::move(rows);
+    else if (rows && !rows->empty())
+      found.deleted_below = Offset(rows->front()[0]);
   }
   return found;
 }

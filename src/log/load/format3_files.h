@@ -14,6 +14,7 @@ struct Format3Files {
   std::vector<std::string> names;  // to be removed once the manifest is written
   std::optional<std::vector<DamageRow>> damage;
   std::optional<Offset> truncating_to;  // bad bytes from there on are no damage
+  Offset deleted_below{0};              // by retention
 };
 
 // Also gives an interrupted restart its epochs and producers, if it had already replaced the segments. It updates `names`.

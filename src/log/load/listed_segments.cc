@@ -148,6 +148,15 @@ io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark) {
   return absent_ > 0 ? restore_gaps(mark) : io::IoStatus();
 }
 
+io::IoStatus ListedSegments::presume_lost_head() {
+  const Offset end = log_.segments.front().base;
+  if (end <= how_.log_start) return {};
+  log_.damage.set_presumed_end(end);
+  io::IoStatus restored = restore_head(Offset(0));
+  // Only a loaded log's retention can free a full disk.
+  return !restored && restored.error().kind == io::IoError::Kind::kNoSpace ? io::IoStatus() : restored;
+}
+
 // Each file begins as low as a segment can reach, because the log start offset may lie inside a batch.
 io::IoStatus ListedSegments::restore_head(Offset first) {
   constexpr int kMaxFiles = 1000;

@@ -29,6 +29,8 @@ class ListedSegments {
   // If the manifest is lost, its mark tells how many segments are. Call the first before any file changes.
   void count_absent(const ManifestMark& mark);
   io::IoStatus restore_absent(const ManifestMark& mark);
+  // Without a mark: offsets between the stored log start offset and the first segment are presumed lost.
+  io::IoStatus presume_lost_head();
   // Examines the closed segments that had damage, or whose size has changed.
   io::IoStatus check_closed(RemovedBatches& removed);
   // Lists the log as it was loaded.

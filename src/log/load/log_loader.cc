@@ -16,6 +16,18 @@ bool not_found(const io::IoStatus& status) {
 // 00000000000000000000-0000000000.checkpoint.deleted is Raft's to remove.
 constexpr std::string_view kRaftSnapshotDeleted = ".checkpoint.deleted";
 
+// Retention renames the oldest segments some time before it removes them.
+Offset end_of_deleted_segments(const std::set<std::string>& names) {
+  const std::string deleted_suffix = std::string(kLogSuffix).append(kDeletedSuffix);
+  bool any = false;
+  for (const std::string& name : names) {
+    const auto base = offset_of_file_name(name);
+    if (base && name.ends_with(kLogSuffix)) return any ? *base : Offset(0);
+    any = any || (base && name.ends_with(deleted_suffix));
+  }
+  return Offset(0);
+}
+
 }  // namespace
 
 Status LogLoader::load(LogTruncator& truncator) {
@@ -49,6 +61,7 @@ io::IoStatus LogLoader::load_files() {
     listed_.count_absent(mark);
     how_.log_start = std::max(how_.log_start, mark.log_start);
   }
+  const Offset deleted_below = end_of_deleted_segments(names_);
   TRY(tidy());
   TRY_ASSIGN(const Format3Files older, read_format3_files(log_.files, names_));
   TRY(listed_.set_aside_unlisted(removed_));
@@ -59,6 +72,8 @@ io::IoStatus LogLoader::load_files() {
   TRY(remove_orphans());
   TRY(listed_.is_current() ? adopt_listed_epochs() : read_epochs());
   if (manifest_lost_) TRY(listed_.restore_absent(mark));
+  if (found == ManifestFile::Found::kUnmarked)
+    TRY(keep_log_start(std::max(deleted_below, older.deleted_below)));
   TRY(listed_.check_closed(removed_));
   // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
   if (how_.never_compacted) contiguous_from_ = how_.recovery_point.value_or(Offset(0));
@@ -69,6 +84,18 @@ io::IoStatus LogLoader::load_files() {
   TRY(finish());
   TRY(listed_.relist());
   return remove_names(older.names);
+}
+
+// Absent files are no reason to raise the log start offset: as a leader, this log would make the others delete their copies.
+// Kafka's checkpoint omits a log that starts with a segment, but its epochs begin there.
+io::IoStatus LogLoader::keep_log_start(Offset deleted_below) {
+  if (!how_.is_replicated || log_.segments.empty() || log_.options.may_be_remote()) return {};
+  if (!log_.epochs.unwritten()) {
+    const auto first = log_.epochs->earliest();
+    deleted_below = std::max(deleted_below, first ? first->start : kBeyondAnyOffset);
+  }
+  how_.log_start = std::max(how_.log_start, std::min(deleted_below, log_.segments.front().base));
+  return listed_.presume_lost_head();
 }
 
 io::IoStatus LogLoader::complete_restart() {

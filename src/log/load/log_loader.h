@@ -38,6 +38,7 @@ class LogLoader {
   io::IoStatus remove_replaced(const std::string& swap);
   io::IoStatus find_segments();
   io::IoStatus remove_orphans();
+  io::IoStatus keep_log_start(Offset deleted_below);
   io::IoStatus complete_restart();
   void adopt_manifest(const Format3Files& older);
   io::IoStatus adopt_listed_epochs();

@@ -206,6 +206,37 @@ TEST_F(ManifestTest, SegmentsThatAreLostTogetherWithItShow) {
   }
 }
 
+TEST_F(ManifestTest, WithoutAMarkOnlyAnUnexplainedLogStartIsDoubted) {
+  ASSERT_TRUE(trim(Offset(10)) && close());
+  how.is_replicated = true;
+  remove_manifest_mark();
+  ASSERT_TRUE(open(Offset(60), true));
+  EXPECT_FALSE(log->damage().any());
+
+  remove_manifest_mark();
+  remove_segment(*disk, Offset(10));
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(open(Offset(60), start == 0));
+    EXPECT_EQ(log->log_start(), Offset(10));
+    EXPECT_TRUE(log->damage().contains(Offset(10)));
+    EXPECT_EQ(log->damage().presumed_end(), Offset(20));
+  }
+}
+
+TEST_F(ManifestTest, AnotherProgramsRetentionExplainsTheLogStart) {
+  remove_manifest_mark();
+  remove_segment(*disk, Offset(0));
+  const std::string row = "10 0 0 0\n";
+  for (const std::string& trace : {in_log("segment-list-start"), log_file(Offset(0)) + ".deleted"}) {
+    Fixture crashed(disk->clone(1));
+    crashed.how.is_replicated = true;
+    ASSERT_TRUE(
+        crashed.disk->replace(trace, as_bytes(fmt::format("{}crc32c {:08x}\n", row, crc32c(as_bytes(row))))));
+    ASSERT_TRUE(crashed.open());
+    EXPECT_EQ(crashed.log->log_start(), Offset(10)) << trace;
+  }
+}
+
 TEST_F(ManifestTest, ItsLossOutlastsAStartThatFails) {
   ASSERT_TRUE(close() && disk->remove(in_log(kManifestFile)));
   remove_segment(*disk, Offset(0));

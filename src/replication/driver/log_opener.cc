@@ -320,6 +320,7 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
                 HostedLog{{entry.root, entry.log.name}, name.first, p_.partitions.lane_of(id)});
   LogOpen how = how_to_open(name.first);
   how.only_copy = replicas_.assigned(id) && has_only_copy(*replicas_.assigned(id), p_.self);
+  how.is_replicated = replicas_.assigned(id) && replicas_.assigned(id)->replicas.size() > 1;
   how.progress = [cancelled = loads_cancelled_,
                   tell = loading_.begin(entry.log.name)](const RecoveryProgress& p) mutable {
     tell(p);

@@ -82,6 +82,50 @@ def test_segments_that_are_lost_with_the_manifest_are_repaired(context, policy):
     expect_kept(cluster, "t", records, intact=[1, 2, 3])
 
 
+def remove_files(node, *patterns):
+    for pattern in patterns:
+        for path in (node.data / "t-0").glob(pattern):
+            path.unlink()
+
+
+def test_a_replica_that_lost_its_first_segment_without_a_trace_deletes_no_other_copy(context):
+    cluster, records = cluster_with_segments(context)
+    node = cluster.brokers[1]
+    node.stop()
+    remove_files(node, "*manifest*", f"{0:020}.*", "leader-epoch-checkpoint")
+    node.start()
+    wait_until(lambda: stored(node, "t") == records, PATIENCE_S, "the repair")
+    move_leaders(cluster, "t", to=1)
+    expect_kept(cluster, "t", records, intact=[1, 2, 3])
+
+
+def test_first_segments_that_another_program_deleted_on_all_replicas_need_no_skip(context):
+    cluster, records = cluster_with_segments(context)
+    first = local_bases(cluster.brokers[1], "t")[1]
+    for node in cluster.brokers.values():
+        node.stop()
+        remove_files(node, "*manifest*", f"{0:020}.*")
+    for node in cluster.brokers.values():
+        node.start()
+    cluster.in_sync("t", 3)
+    wait_until(lambda: moldau(node, "storage", "damage", check=False).returncode == 0, PATIENCE_S, "the end of the doubt")
+    expect_served(cluster, "t", records[first:])
+
+
+@pytest.mark.parametrize("byte", [65, -1])
+def test_damage_of_the_other_replicas_does_not_count_as_a_deletion(context, byte):
+    cluster, _ = cluster_with_segments(context)
+    for node in cluster.brokers.values():
+        node.stop()
+        content = bytearray((node.data / FIRST_SEGMENT).read_bytes())
+        content[byte] ^= 1
+        (node.data / FIRST_SEGMENT).write_bytes(content)
+    remove_files(cluster.brokers[1], "*manifest*", f"{0:020}.*")
+    for node in cluster.brokers.values():
+        node.start()
+    wait_until(lambda: "no_intact_copy" in moldau(node, "storage", "damage", "--node", "1", check=False).stdout, PATIENCE_S, "the alarm")
+
+
 def test_deleted_segments_stay_deleted_if_all_that_knew_it_is_lost(context):
     cluster, records = cluster_with_segments(context)
     node = cluster.brokers[1]

@@ -65,7 +65,7 @@ const DamagedRange* RepairRun::searched_range(const Partition& partition) const 
 void RepairRun::begin_search(Partition& partition) {
   search_.reset();
   remote_deadline_.cancel();
-  remote_tried_ = false;
+  remote_tried_ = was_kept_ = false;
   const DamagedRange* range = next_damaged_records(partition.log(), next_);
   auto sources = peers_.sources(partition.identity().id);
   if (!range || !sources) return report_misses(partition);
@@ -83,8 +83,18 @@ void RepairRun::fetch(Partition& partition) {
   if ((!source || search_->is_last_resort()) && !std::exchange(remote_tried_, true))
     return read_remote(partition);
   if (!source) {
+    const Offset end = std::min(search_->resume_at().value_or(range->end), range->end);
+    // A deletion leaves no records before those that it removes.
+    const bool may_be_deleted =
+        !was_kept_ && range->begin_byte == 0 && end <= partition.log().damage().presumed_end();
+    if (may_be_deleted && search_->waiting_for().empty()) {
+      host_.logger.warn("repair", fmt::format("{}: no replica has offsets {} to {}; they count as deleted",
+                                              partition.identity().text(), next_.value, end.value - 1));
+      search_.reset();
+      return replace(partition, {.end = end});
+    }
     misses_.push_back({next_, search_->waiting_for()});
-    next_ = std::min(search_->resume_at().value_or(range->end), range->end);
+    next_ = end;
     return then(&RepairRun::begin_search);
   }
   request_ = {.id = partition.identity().id,
@@ -201,6 +211,7 @@ void RepairRun::leave_for_later(Partition& partition) {
 }
 
 void RepairRun::on_error(Partition& partition, ErrorCode error, Offset intact_from) {
+  was_kept_ |= error == ErrorCode::kCorruptMessage && intact_from < partition.log().damage().presumed_end();
   if (error == ErrorCode::kCorruptMessage || error == ErrorCode::kOffsetOutOfRange) {
     search_->on_no_copy(intact_from);
   } else {
@@ -232,6 +243,7 @@ void RepairRun::on_piece(Partition& partition, RepairPiece piece) {
       search_->on_unavailable();
       break;
     case RepairPiece::Verdict::kUnusable:
+      was_kept_ = true;
       report(partition, piece.why);
       search_->on_no_copy(piece.end);
       break;

@@ -46,6 +46,7 @@ class RepairRun {
   RepairPeers::Request request_;
   RepairPeers::Response response_;
   bool remote_tried_ = false;  // for this search
+  bool was_kept_ = false;      // likewise: another replica has the offset, but damaged
   bool from_remote_ = false;   // the piece that is being stored
   ports::RemoteRecords remote_;
   std::string remote_bytes_;
