@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/simulation_hooks.h"
 #include "log/load/log_loader.h"
+#include "log/load/torn_write.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
 
@@ -393,6 +394,18 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   if (end.problem.empty() && end.valid_bytes < segment.size) {
     rules.next = end.next, rules.epoch_before = end.epoch;
     TRY_ASSIGN(end, scan_segment(*file, end.valid_bytes, segment.size, rules, visit));
+  }
+  // A follower fetches again what is cut off. The only copy would lose it, and give its offsets out twice.
+  if (how_.only_copy && !end.problem.empty()) {
+    TRY_ASSIGN(const Offset damage_end,
+               end_of_untorn_damage(*file, recovery_rules(index, epoch), end.valid_bytes));
+    if (damage_end > durable_end_) {
+      durable_end_ = damage_end;
+      progress_.bytes_total += end.valid_bytes;
+      log_.epochs.truncate_from_end(segment.base);
+      TRY(reload_producers(log_, segment.base, how_.now_ms));
+      return recover_segment(index, next, epoch);
+    }
   }
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
   TRY(remove_damage(index, end));  // first, because the old index may be the evidence

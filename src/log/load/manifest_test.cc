@@ -332,16 +332,41 @@ TEST_F(ManifestTest, ALostEndKeepsItsOffsetsUnlessAnotherReplicaHasIt) {
 TEST_F(ManifestTest, ABatchInsideATornBatchDoesNotBecomeARecord) {
   ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(2)}));
   how.witnessed = extent_of(*log);
-  how.only_copy = true;
   std::vector<uint8_t> torn = make_batch({.base_offset = 61, .value_bytes = 900, .leader_epoch = 2});
   torn.resize(100);
   for (const int offset : {5000, 5001, 5002})
     append_to(torn, make_batch({.base_offset = offset, .leader_epoch = 2}));
   ASSERT_TRUE((*disk->open(log_file(Offset(50)), io::OpenMode::kReadWrite))
                   ->write_at(log->segments().back().size, Bytes(torn)));
-  ASSERT_TRUE(open());
-  EXPECT_EQ(log->log_end(), Offset(61));
-  EXPECT_FALSE(log->damage().any());
+  for (const LogExtent& witnessed : {how.witnessed, LogExtent()}) {
+    Fixture crashed(disk->clone(1));
+    crashed.how.only_copy = true;
+    crashed.how.witnessed = witnessed;
+    ASSERT_TRUE(crashed.open());
+    EXPECT_EQ(crashed.log->log_end(), Offset(61));
+    EXPECT_FALSE(crashed.log->damage().any());
+  }
+}
+
+TEST_F(ManifestTest, TheOnlyCopyTellsDamageFromATornWrite) {
+  const int64_t listed_size = log->segments().back().size;
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(append({.value_bytes = 200}, {.leader_epoch = LeaderEpoch(2)}));
+  for (uint64_t seed = 0; seed < 300; ++seed) {
+    Fixture torn(disk->after_power_loss(seed));
+    torn.how.only_copy = true;
+    ASSERT_TRUE(torn.open());
+    ASSERT_EQ(damaged_spans(*torn.log), Spans()) << seed;
+  }
+  const Offset last = log->segments().back().base;
+  ASSERT_LT(last, Offset(79));
+  disk->flip_bit(log_file(Offset(50)), listed_size + 100);
+  disk->flip_bit(log_file(last), 100);
+  how.only_copy = true;
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(open());
+    EXPECT_EQ(log->log_end(), Offset(80));
+    EXPECT_EQ(damaged_spans(*log), (Spans{{60, 61}, {last.value, last.value + 1}}));
+  }
 }
 
 TEST_F(ManifestTest, ABatchBehindTheDamagedLastListedOneStays) {

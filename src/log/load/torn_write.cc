@@ -1,0 +1,62 @@
+#include "log/load/torn_write.h"
+
+#include <algorithm>
+#include <array>
+
+#include "log/walk/segment_walk.h"
+
+namespace moldau {
+namespace {
+
+constexpr int64_t kSmallestSectorBytes = 512;
+
+io::IoResult<bool> has_unwritten_sector(const io::File& file, const DamagedRange& range) {
+  std::array<uint8_t, kSmallestSectorBytes> sector{};
+  for (int64_t at = range.begin_byte; at < range.end_byte;) {
+    const int64_t length = kSmallestSectorBytes - (at % kSmallestSectorBytes);
+    TRY_ASSIGN(const size_t read, file.read_at(at, MutableBytes(sector).first(static_cast<size_t>(length))));
+    // A base offset begins with zeros.
+    const bool is_offset =
+        at == range.begin_byte && length < 8 && range.first.value >> (8 * (8 - length)) == 0;
+    if (!is_offset && std::ranges::all_of(Bytes(sector).first(read), [](uint8_t byte) { return byte == 0; }))
+      return true;
+    at += length;
+  }
+  return false;
+}
+
+// Then what follows the range may be a record's value.
+io::IoResult<bool> ends_inside_batch(const io::File& file, const DamagedRange& range) {
+  std::array<uint8_t, kBatchHeaderSize> head{};
+  int64_t at = range.begin_byte;
+  while (at < range.end_byte) {
+    TRY_ASSIGN(const size_t read, file.read_at(at, head));
+    const auto frame = parse_batch_frame(Bytes(head).first(read));
+    if (!frame) return read < head.size();
+    at += frame->size;
+  }
+  return at > range.end_byte;
+}
+
+}  // namespace
+
+io::IoResult<Offset> end_of_untorn_damage(const io::File& file, const JudgeRules& rules, int64_t from) {
+  TRY_ASSIGN(const int64_t size, file.size());
+  std::vector<DamagedRange> ranges;
+  SegmentWalk walk(rules, 0, size, {.on_range = [&](const DamagedRange& range) {
+                     if (range.end_byte > from) ranges.push_back(range);
+                   }});
+  TRY(walk.run(&file));
+  Offset end{0};
+  for (const DamagedRange& range : ranges) {
+    const bool has_end = range.end_byte < size || rules.end != kBeyondAnyOffset;
+    if (!has_end || range.begin_byte == range.end_byte) break;
+    TRY_ASSIGN(const bool is_short, ends_inside_batch(file, range));
+    TRY_ASSIGN(const bool has_hole, has_unwritten_sector(file, range));
+    if (is_short || has_hole) break;
+    end = range.end;
+  }
+  return end;
+}
+
+}  // namespace moldau
