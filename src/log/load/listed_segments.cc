@@ -142,10 +142,19 @@ void ListedSegments::count_absent(const ManifestMark& mark) {
   absent_ = mark.segments - std::ssize(present);
 }
 
-io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark) {
-  if (log_.segments.empty()) return {};
+io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark, Offset known_end) {
+  const SegmentSet& segments = log_.segments;
+  // A follower fetches its end again.
+  const bool restores_end =
+      how_.only_copy && (segments.empty() || segments.active().base < mark.last_segment);
+  if (restores_end) TRY(add_empty_file(mark.last_segment));
+  if (segments.empty()) return {};
   TRY(restore_head(mark.first_segment));
-  return absent_ > 0 ? restore_gaps(mark) : io::IoStatus();
+  if (absent_ > 0) TRY(restore_gaps(mark));
+  if (!restores_end || known_end <= mark.last_segment) return {};
+  TRY(add_empty_file(known_end));
+  record_lost(segments.floor(mark.last_segment), "the file is missing");
+  return log_.manifest_update().write({});
 }
 
 io::IoStatus ListedSegments::presume_lost_head() {

@@ -28,7 +28,7 @@ class ListedSegments {
   io::IoStatus restore_lost(Offset durable_end);
   // If the manifest is lost, its mark tells how many segments are. Call the first before any file changes.
   void count_absent(const ManifestMark& mark);
-  io::IoStatus restore_absent(const ManifestMark& mark);
+  io::IoStatus restore_absent(const ManifestMark& mark, Offset known_end);
   // Without a mark: offsets between the stored log start offset and the first segment are presumed lost.
   io::IoStatus presume_lost_head();
   // Examines the closed segments that had damage, or whose size has changed.

@@ -71,7 +71,7 @@ io::IoStatus LogLoader::load_files() {
   TRY(listed_.restore_lost(std::max(durable_end_, how_.cleaned_to.value_or(Offset(0)))));
   TRY(remove_orphans());
   TRY(listed_.is_current() ? adopt_listed_epochs() : read_epochs());
-  if (manifest_lost_) TRY(listed_.restore_absent(mark));
+  if (manifest_lost_) TRY(listed_.restore_absent(mark, known_end_));
   if (found == ManifestFile::Found::kUnmarked)
     TRY(keep_log_start(std::max(deleted_below, older.deleted_below)));
   TRY(listed_.check_closed(removed_));

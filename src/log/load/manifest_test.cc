@@ -329,6 +329,19 @@ TEST_F(ManifestTest, ALostEndKeepsItsOffsetsUnlessAnotherReplicaHasIt) {
   EXPECT_FALSE(log->damage().any());
 }
 
+TEST_F(ManifestTest, AnEndThatIsLostTogetherWithItKeepsItsOffsets) {
+  ASSERT_TRUE(close() && disk->remove(in_log(kManifestFile)));
+  for (int base = 50; base >= 0; base -= 10) {
+    remove_segment(*disk, Offset(base));
+    Fixture only(disk->clone(1));
+    only.how.only_copy = true;
+    ASSERT_TRUE(only.open(Offset(60), base % 20 == 0));
+    EXPECT_EQ(only.log->log_end(), Offset(60));
+    for (int offset = 0; offset < 60; ++offset)
+      EXPECT_EQ(only.log->damage().contains(Offset(offset)), offset >= base);
+  }
+}
+
 TEST_F(ManifestTest, ABatchInsideATornBatchDoesNotBecomeARecord) {
   ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(2)}));
   how.witnessed = extent_of(*log);
