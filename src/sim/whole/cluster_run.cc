@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "protocol/messages/create_topics.h"
+#include "raft/driver/raft_driver.h"
 #include "sim/clients/record_workload.h"
 #include "sim/cluster/cluster_admin.h"
 #include "sim/compaction/compaction_workload.h"
@@ -433,10 +434,16 @@ void ClusterRun::live() {
 
 void ClusterRun::settle() {
   faults_.stop();
+  // No ISR waits for a broker whose replicas were moved away. Until it is back, it serves their old ends.
+  const Offset healed_at = cluster_.invariants().image()->end().offset;
+  const auto is_back = [healed_at](ClusterWorld::Node& node) {
+    return node.running() && node.process().is_running() &&
+           node.process().inside().raft->high_watermark() >= healed_at;
+  };
   const bool settled = cluster_.until(
-      [this] {
+      [&] {
         cluster_.revive();
-        return cluster_.is_settled();
+        return cluster_.is_settled() && std::ranges::all_of(cluster_.nodes(), is_back);
       },
       60s);
   if (!settled && cluster_.report().clean()) {
@@ -446,7 +453,7 @@ void ClusterRun::settle() {
           p && p->isr.size() != p->replicas.size())
         what += describe_replicas(ledger);
     for (auto& node : cluster_.nodes())
-      if (!node.running() || !node.process().is_running()) what += fmt::format(" node {}", node.id);
+      if (!is_back(node)) what += fmt::format(" node {}", node.id);
     violate("liveness", "all has healed, and not all is in sync:" + what);
   }
 }
