@@ -4,9 +4,9 @@
 #include "base/assert.h"
 #include "base/simulation_hooks.h"
 #include "log/load/log_loader.h"
-#include "log/load/torn_write.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
+#include "log/walk/torn_write.h"
 
 namespace moldau {
 bool LogLoader::report(int64_t bytes) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "log/state/segment_names.h"
+#include "log/walk/torn_write.h"
 #include "raft/driver/batch_contents.h"
 #include "raft/driver/control_batches.h"
 #include "raft/driver/snapshot_store.h"
@@ -66,8 +67,19 @@ class FileSurveyor {
     position_ = 0;
     const auto visit = [this](int64_t position, const BatchHeader& header) { on_batch(position, header); };
     TRY_ASSIGN(const int64_t size, find_intact_batches(*file, PageCache::kUse, visit));
-    if (size > position_) note_gap();
+    if (size > position_) note_gap(size);
+    if (first_gap_ && first_gap_->segment == segment) judge_gap(*file, *first_gap_, size);
     return {};
+  }
+
+  // FlushedEnd may lag after a power loss. Bytes that no torn write explains may have been acknowledged all the same.
+  void judge_gap(const io::File& file, const DamagedRange& gap, int64_t size) {
+    if (gap.end_byte == size) {
+      const auto head = read_file_part(file, gap.begin_byte, kBatchHeaderSize);
+      const auto frame = head ? parse_batch_frame(Bytes(*head)) : std::nullopt;
+      if (!frame || gap.begin_byte + frame->size != size) return;
+    }
+    if (flushed_ && !looks_torn(file, gap).value_or(true)) damaged_at_ = gap.first;
   }
 
   // A batch that is left out becomes part of a gap.
@@ -86,7 +98,7 @@ class FileSurveyor {
     if (last_ && last_->end.offset == base &&
         !may_follow_epoch(last_->end.epoch, batch.end.epoch, batch.is_control))
       return on_wrong_epoch(batch);
-    if (position != position_) note_gap();
+    if (position != position_) note_gap(position);
     position_ = position + batch.size;
     next_ = batch.end.offset;
     last_ = batch;
@@ -107,7 +119,9 @@ class FileSurveyor {
         {batch.end.offset, out_.batches.empty() ? out_.snapshot.epoch : out_.batches.back().end.epoch});
   }
 
-  void note_gap() {
+  void note_gap(int64_t end_byte) {
+    if (!first_gap_ && next_ >= out_.snapshot.offset)
+      first_gap_ = DamagedRange{next_, next_, segment_, position_, end_byte, {}};
     note_flaw(path_, "no intact batch at byte " + std::to_string(position_));
     out_.damaged_before_snapshot |= next_ < out_.snapshot.offset;
   }
@@ -141,6 +155,8 @@ class FileSurveyor {
       note_flushed(
           {segments_.front(), std::max(out_.snapshot.epoch, epoch_unknown ? quorum_epoch_ : LeaderEpoch(0))});
     }
+    if (damaged_at_ == out_.usable_end.offset)
+      note_flushed({out_.usable_end.offset + int64_t{1}, out_.usable_end.epoch});
     // A power loss may keep a later page and lose an earlier one, so intact batches after a gap don't prove damage by themselves.
     const bool may_be_torn = flushed_ && !out_.lacks_records() && closed_at_ <= out_.usable_end.offset;
     if (may_be_torn || out_.usable == out_.batches.size()) return;
@@ -156,6 +172,8 @@ class FileSurveyor {
   std::vector<Offset> segments_;
   Offset closed_at_{
       0};  // of the last producer snapshot: a roll or a clean stop has flushed the log up to there
+  std::optional<DamagedRange> first_gap_;  // after the snapshot
+  std::optional<Offset> damaged_at_;       // its offset, unless it may be a torn write
   FileSurvey out_;
 
   std::string path_;  // of the segment that is being scanned

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "raft/driver/testdata/quorum_of_drivers.h"
+#include "raft/repair/file_survey.h"
 
 namespace moldau {
 namespace {
@@ -116,6 +117,19 @@ TEST(MetadataRepairTest, SoleVoterRefusesAnyDamagedByteAndChangesNothing) {
     ASSERT_TRUE(q.world().run_until([&] { return !q.oracle.faults.empty(); }, 10s));
     EXPECT_TRUE(q.oracle.faults[0].contains("moldau quorum recover")) << q.oracle.faults[0];
     EXPECT_EQ(q.node(1).disk().tree(), before);
+  }
+}
+
+TEST(MetadataRepairTest, AFlippedBitAboveTheFlushedEndIsNoTornTail) {
+  for (const size_t from_end : {1U, 3U}) {
+    DamagedQuorum q(from_end, 1);
+    q.crash_all();
+    const auto batches = q.batches(1);
+    q.flip(1, batches[batches.size() - from_end]);
+    const auto survey = survey_metadata_files(q.node(1).disk(), raft_directory("/data"),
+                                              OffsetAndEpoch{Offset(0), LeaderEpoch(0)}, LeaderEpoch(1));
+    EXPECT_EQ(survey.value().usable, batches.size() - from_end);
+    EXPECT_TRUE(survey.value().lacks_records());
   }
 }
 

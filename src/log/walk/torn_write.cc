@@ -1,4 +1,4 @@
-#include "log/load/torn_write.h"
+#include "log/walk/torn_write.h"
 
 #include <algorithm>
 #include <array>
@@ -40,6 +40,11 @@ io::IoResult<bool> ends_inside_batch(const io::File& file, const DamagedRange& r
 
 }  // namespace
 
+io::IoResult<bool> looks_torn(const io::File& file, const DamagedRange& range) {
+  TRY_ASSIGN(const bool is_short, ends_inside_batch(file, range));
+  return is_short ? true : has_unwritten_sector(file, range);
+}
+
 io::IoResult<Offset> end_of_untorn_damage(const io::File& file, const JudgeRules& rules, int64_t from) {
   TRY_ASSIGN(const int64_t size, file.size());
   std::vector<DamagedRange> ranges;
@@ -51,9 +56,8 @@ io::IoResult<Offset> end_of_untorn_damage(const io::File& file, const JudgeRules
   for (const DamagedRange& range : ranges) {
     const bool has_end = range.end_byte < size || rules.end != kBeyondAnyOffset;
     if (!has_end || range.begin_byte == range.end_byte) break;
-    TRY_ASSIGN(const bool is_short, ends_inside_batch(file, range));
-    TRY_ASSIGN(const bool has_hole, has_unwritten_sector(file, range));
-    if (is_short || has_hole) break;
+    TRY_ASSIGN(const bool is_torn, looks_torn(file, range));
+    if (is_torn) break;
     end = range.end;
   }
   return end;

@@ -7,6 +7,9 @@
 
 namespace moldau {
 
+// Uses only the bytes and the first offset of `range`.
+io::IoResult<bool> looks_torn(const io::File& file, const DamagedRange& range);
+
 // Where the last damaged range ends that lies between byte `from` and the first torn write; 0: there is none.
 io::IoResult<Offset> end_of_untorn_damage(const io::File& file, const JudgeRules& rules, int64_t from);
 
