@@ -107,6 +107,10 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
 
 bool BatchJudge::differs_from_history(const BatchFrame& frame) const {
   if (frame.leader_epoch == kNoLeaderEpoch || frame.base_offset >= rules_.epochs_end) return false;
+  // A history that was built around a damaged first batch begins right behind it. More batches before it show that epochs fell.
+  if (const auto first = rules_.epochs.earliest();
+      first && frame.base_offset == rules_.base && frame.next_offset() == first->start)
+    return frame.leader_epoch > first->epoch;
   return rules_.epochs.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch) != frame.leader_epoch;
 }
 

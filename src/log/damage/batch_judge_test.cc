@@ -34,6 +34,21 @@ TEST(BatchJudge, DoesNotBlameOnlyTheSecondOfTwoBatchesAtOneOffsetBehindAGap) {
   EXPECT_EQ(judge.ranges().front().end, Offset(9));
 }
 
+TEST(BatchJudge, ABatchBeforeTheHistoryHasNoLaterEpoch) {
+  JudgeRules rules{.base = Offset(0), .end = Offset(2)};
+  rules.epochs.assign(LeaderEpoch(3), Offset(1));
+  BatchJudge judge(rules, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}};
+  for (const int64_t offset : {0, 1}) {
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    batch.frame.leader_epoch = LeaderEpoch(offset == 0 ? 259 : 3);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  EXPECT_EQ(judge.ranges().at(0).end, Offset(1));
+}
+
 TEST(BatchJudge, ALastBatchBehindDamageMustReachTheEndOfADenseSegment) {
   BatchJudge judge({.base = Offset(0), .end = Offset(10), .compacted = false}, 0, {});
   ScannedBatch batch{.frame = {.size = 100}, .position = 100};

@@ -103,7 +103,7 @@ JudgeRules LogExaminer::rules(const LogParts& log, size_t segment) {
   const auto epochs = log.epochs->entries();
   auto entry = std::ranges::upper_bound(epochs, rules.base, {}, &EpochEntry::start);
   if (entry != epochs.begin()) --entry;
-  for (; entry != epochs.end() && entry->start < rules.end; ++entry)
+  for (; entry != epochs.end() && (entry->start < rules.end || entry == epochs.begin()); ++entry)
     rules.epochs.assign(entry->epoch, entry->start);
   return rules;
 }
