@@ -145,7 +145,9 @@ void check_one_bad_node(ClusterWorld& cluster, ClientWorld& clients, const Recor
 bool has_met_forgetful_voter(ClusterWorld& cluster) {
   if (cluster.report().clean() || !cluster.rare().counts().contains(kVoterMayForget)) return false;
   const auto& [invariant, text] = cluster.report().violations().front();
-  if (invariant != "I9" && !text.contains("leads the quorum")) return false;
+  if (invariant != "I9" && !text.contains("leads the quorum") &&
+      !text.contains("refusing to follow controller"))
+    return false;
   allow(cluster.rare(), Allowance::kForgetfulVoter);
   return true;
 }
