@@ -156,7 +156,11 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
 
   void succeed() {
     if (send_error_ && parser_.response().status / 100 == 2) return give_up(*send_error_);
-    if (!send_error_ && parser_.allows_reuse()) pool_->keep(request_.to, std::move(socket_));
+    // The idle connections may lead to the same failing server behind a load balancer.
+    if (parser_.response().status / 100 == 5)
+      pool_->idle.remove_if([this](const Pool::Idle& idle) { return idle.to == request_.to; });
+    else if (!send_error_ && parser_.allows_reuse())
+      pool_->keep(request_.to, std::move(socket_));
     finish(std::move(parser_.response()));
   }
 

@@ -1,7 +1,8 @@
 // Client: HTTP/1.1 requests over a Transport. For HTTPS, give it a TLS transport. It follows no redirects.
 //
 // Invariants
-//   clean reuse   A connection has one request at a time. It is reused only after a complete response with nothing behind it.
+//   clean reuse   A connection has one request at a time. It is reused only after a complete response with nothing behind it,
+//                 and never after a status 5xx.
 //   safe retry    Only GET and HEAD are sent again, once, if a reused connection fails before the response begins.
 //   backpressure  The client holds one part of a streamed body at a time.
 // Owner: its lane, where all callbacks run. Requests may outlive the client, but not the transport.

@@ -74,13 +74,13 @@ TEST_F(S3StoreTest, ReportsAStallFromTheFirstTimeoutToTheNextResponse) {
   EXPECT_EQ(store_->stall(), "");
 }
 
-TEST_F(S3StoreTest, GivesUpAfterFourAttemptsOnOneConnectionAndHidesCredentials) {
+TEST_F(S3StoreTest, GivesUpAfterFourAttemptsOnNewConnectionsAndHidesCredentials) {
   server_.next_faults.assign(9, kSlowDown);
   const auto result = get({"k"});
   ASSERT_EQ(cause(result), Cause::kUnavailable);
   EXPECT_EQ(result.error().message, "GET s3:9000/bucket/k: status 503, SlowDown: [hidden]");
   EXPECT_EQ(server_.requests, 4);
-  EXPECT_EQ(server_.connections, 1);
+  EXPECT_EQ(server_.connections, 4);
   server_.stop(sim::Crash::kProcessKill);
   EXPECT_EQ(cause(get({"k"})), Cause::kUnreachable);
 }
