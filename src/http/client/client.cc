@@ -105,7 +105,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
         await_server();
         return socket_->when_writable(bind(&Exchange::write));
       }
-      stall_.cancel();
+      note_progress(*count);
       sent_ += *count;
     }
     if (request_.streamed_bytes > 0) return request_.source(bind(&Exchange::on_part));
@@ -132,7 +132,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
       await_server();
       return socket_->when_readable(bind(&Exchange::read));
     }
-    stall_.cancel();
+    note_progress(*count);
     received_ += *count;
     if (received_ > request_.max_response_bytes) return give_up({kTooLarge, "its response is too large"});
     if (const Status parsed = parser_.put(as_text(Bytes(space).first(*count))); !parsed)
@@ -169,8 +169,18 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     give_up(std::move(error));
   }
   void await_server() {
-    if (request_.stall_timeout && !stall_)
-      stall_ = pool_->lane.after(*request_.stall_timeout, bind(&Exchange::time_out));
+    if (!request_.stall_timeout || stall_) return;
+    waiting_since_ = pool_->lane.clock().now();
+    stall_ = pool_->lane.after(std::max(*request_.stall_timeout - waited_, Duration(0)),
+                               bind(&Exchange::time_out));
+  }
+  void note_progress(size_t bytes) {
+    if (stall_) waited_ += pool_->lane.clock().now() - waiting_since_;
+    stall_.cancel();
+    moved_ += bytes;
+    if (moved_ < request_.min_progress_bytes) return;
+    moved_ = 0;
+    waited_ = {};
   }
   void time_out() { give_up({kTimeout, "it did not respond in time"}); }
   void give_up(ClientError error) { finish(std::unexpected(std::move(error))); }
@@ -187,6 +197,9 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   Done done_;
   ResponseParser parser_;
   io::Timer deadline_, stall_;
+  Instant waiting_since_;
+  Duration waited_{};  // while `moved_` bytes were sent or received
+  uint64_t moved_ = 0;
   std::unique_ptr<io::Socket> socket_;
   std::string output_;
   size_t sent_ = 0;  // of output_

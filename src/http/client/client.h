@@ -35,6 +35,7 @@ struct ClientRequest {
   uint64_t max_response_bytes = 256 << 20;      // with the head, without the parts that `sink` gets
   // The longest wait for the server to accept or send further bytes. Waiting for `source` or `sink` does not count.
   std::optional<Duration> stall_timeout;
+  uint64_t min_progress_bytes = 1;  // the waits add up until so many bytes have moved
 };
 
 struct ClientError {

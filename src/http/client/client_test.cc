@@ -191,5 +191,15 @@ TEST_F(HttpClientTest, OnlyASilentServerCountsAsAStall) {
   EXPECT_TRUE(failed(kTimeout));
 }
 
+TEST_F(HttpClientTest, ATrickleCountsAsAStallBelowTheMinimum) {
+  send({.timeout = 1h, .stall_timeout = 5s, .min_progress_bytes = 10});
+  respond("HTTP/1.1 200 OK\r\n\r\n");
+  for (int i = 0; i < 10; ++i) respond("12345");
+  for (int i = 0; i < 3; ++i) respond("x");
+  EXPECT_FALSE(result_);
+  world_.run_for(2s);
+  EXPECT_TRUE(failed(kTimeout));
+}
+
 }  // namespace
 }  // namespace moldau::http

@@ -16,7 +16,7 @@ class S3Client::Attempts final : public Operation<http::Response> {
 
  private:
   static constexpr int kMaxAttempts = 4;
-  static constexpr uint64_t kBackoffMs = 100;
+  static constexpr uint64_t kBackoffMs = 100, kMinBytesPerMs = 16;
   static constexpr int64_t kStallMs = 20'000;
   static constexpr Duration kRetryTime = std::chrono::minutes(1), kMaxAttemptTime = std::chrono::hours(1);
   static constexpr size_t kMaxMessageBytes = 500, kMaxBodyBytes = 8 << 20, kMinSecretBytes = 6;
@@ -42,6 +42,9 @@ class S3Client::Attempts final : public Operation<http::Response> {
       began_ = now();
     }
     ++attempts_;
+    // If a new connection trickles too, the link is that slow. A request that cannot be repeated goes on as well.
+    if (call_.is_idempotent && !stall_)
+      request.min_progress_bytes = kMinBytesPerMs * static_cast<uint64_t>(to_ms(*request.stall_timeout));
     auto head = s3::sign(call_.request, client_->bucket_,
                          {keys_.access_key_id, keys_.secret_access_key, keys_.session_token},
                          client_->lane().clock().wall_ms());
