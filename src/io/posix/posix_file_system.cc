@@ -197,6 +197,11 @@ IoResult<DiskSpace> PosixFileSystem::space(const std::string& path) {
   struct statfs state {};
   if (::statfs(path.c_str(), &state) != 0) return system_error(errno, path);
   const auto block = static_cast<int64_t>(state.f_frsize);
+  // Free blocks are of no use without the inodes for a new segment. Other file systems make these numbers up.
+  constexpr fsfilcnt_t kInodesOfARoll = 8;
+  const bool counts_inodes =
+      state.f_type == EXT4_SUPER_MAGIC || state.f_type == XFS_SUPER_MAGIC || state.f_type == TMPFS_MAGIC;
+  if (counts_inodes && state.f_files > 0 && state.f_ffree < kInodesOfARoll) state.f_bavail = 0;
   return DiskSpace{static_cast<int64_t>(state.f_blocks) * block, static_cast<int64_t>(state.f_bavail) * block,
                    std::bit_cast<uint64_t>(state.f_fsid),
                    state.f_type == EXT4_SUPER_MAGIC && ::geteuid() != 0};

@@ -1,4 +1,5 @@
 """Power losses, full disks and bad blocks on ext4, XFS and btrfs. The cases need root, and their nodes run as nobody."""
+import itertools
 import os
 import time
 
@@ -210,3 +211,15 @@ def test_pages_that_another_program_has_read_are_verified(context, kind):
         os.posix_fadvise(segment.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         segment.read()
     expect_served(cluster, "t", records)
+
+
+def test_a_disk_without_inodes_counts_as_full(context):
+    node = node_on(context, "ext4", megabytes=64)
+    create_on(node, "t", [1])
+    with pytest.raises(OSError, match="No space"):
+        for number in itertools.count():
+            (node.disk.folder / str(number)).touch()
+    wait_until(lambda: "is full" in moldau(node, "cluster", "health", check=False).stdout, 30, "the alarm")
+    for number in range(100):
+        (node.disk.folder / str(number)).unlink()
+    wait_until(lambda: send(node, large_batch()) == 0, 30, "a write")
