@@ -22,6 +22,9 @@ struct FollowerState {
   bool verified =
       false;  // it has fetched in this leader epoch without divergence: its log is a prefix of the leader's
   bool fetched_since_isr_change = false;
+  Instant last_progress = kNever;  // its log end rose
+  Instant left_out_at = kNever;    // the controller has removed it from the ISR, or refused to add it
+  int64_t refusals = 0;            // since the ISR last changed
 
   // At the leader's end, or was so at most `max_lag` ago. Records may come faster than a follower fetches: then it is never at
   // the end, but it has all that was there when it asked the time before.
@@ -41,6 +44,7 @@ struct FollowerState {
       last_caught_up = std::max(last_caught_up, now);
     else if (offset >= leader_end_at_fetch)
       last_caught_up = std::max(last_caught_up, last_fetch);
+    if (offset > log_end) last_progress = now;
     log_end = offset;
     log_start = start;
     leader_end_at_fetch = std::max(leader_end_at_fetch, leader_end);

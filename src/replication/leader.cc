@@ -6,6 +6,13 @@
 #include "base/planted_bug.h"
 
 namespace moldau {
+namespace {
+
+// How long the high watermark waits for a follower that the controller leaves out, and how often that one is proposed.
+constexpr Duration kLeftOutPatience = std::chrono::seconds(1);
+constexpr int64_t kPromptProposals = 3;
+
+}  // namespace
 
 Leader::Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term, Offset high_watermark,
                Offset log_end, Instant now, bool durable)
@@ -41,6 +48,8 @@ bool Leader::change(Term term, Instant now) {
   }
   // With an epoch between that this broker hasn't seen, another one may have led: followers may have cut what they had.
   if (term.epoch.value > term_.epoch.value + 1) followers_.clear();
+  for (FollowerState& follower : followers_)
+    if (in_isr(follower.id) && !lists(term.isr, follower.id)) follower.left_out_at = now;
   term_ = std::move(term);
   pending_.reset();
   set_replicas();
@@ -65,7 +74,10 @@ void Leader::set_replicas() {
 // A follower that has left the ISR must fetch before it is proposed again: it may be stalled.
 void Leader::on_isr_changed() {
   proposer_.on_changed();
-  for (FollowerState& follower : followers_) follower.fetched_since_isr_change = false;
+  for (FollowerState& follower : followers_) {
+    follower.fetched_since_isr_change = false;
+    follower.refusals = 0;
+  }
 }
 
 FollowerState* Leader::find(BrokerId id) {
@@ -132,6 +144,8 @@ bool Leader::counts(const FollowerState& follower, Instant now) const {
   if (is_planted(PlantedBug::kMaximalIsrForgetsLeavers) && pending_ && !pending_->joins)
     return std::ranges::find(pending_->change.isr, follower.id, &IsrMember::id) != pending_->change.isr.end();
   if (in_isr(follower.id) || (pending_ && pending_->joins == follower.id)) return true;
+  if (follower.left_out_at > now - rules_.max_lag && follower.last_progress < now - kLeftOutPatience)
+    return false;
   return follower.is_caught_up(log_end_, now, rules_.max_lag) && may_join(follower);
 }
 
@@ -198,7 +212,7 @@ Leader::FetchEffect Leader::on_fetch(const Fetch& fetch, Offset leader_end, Inst
   const bool joins = !pending_ && !in_isr(follower->id) && follower->log_end >= high_watermark_ &&
                      (follower->log_end >= epoch_start_ || is_planted(PlantedBug::kJoinBeforeEpochStart)) &&
                      may_join(*follower) && joins_by_plain_proposal(now);  // H3
-  if (joins) {
+  if (joins && (follower->refusals < kPromptProposals || follower->left_out_at <= now - kLeftOutPatience)) {
     std::vector<BrokerId> isr = term_.isr;
     isr.push_back(follower->id);
     effect.change = propose(std::move(isr), follower->id);
@@ -250,10 +264,16 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
     case ErrorCode::kNone: break;
     case ErrorCode::kIneligibleReplica:
     case ErrorCode::kOperationNotAttempted:
+      if (pending_->joins && answer.error == ErrorCode::kIneligibleReplica) {
+        FollowerState& refused = *find(*pending_->joins);
+        refused.left_out_at = now;
+        ++refused.refusals;
+      }
       pending_.reset();
-      if (!uses_quorum()) return effect;
-      proposer_.on_refused(now);
-      if (answer.error == ErrorCode::kIneligibleReplica) proposer_.on_ineligible();
+      if (uses_quorum()) {
+        proposer_.on_refused(now);
+        if (answer.error == ErrorCode::kIneligibleReplica) proposer_.on_ineligible();
+      }
       effect.high_watermark_rose = raise_high_watermark(now);
       return effect;
     // The leader's view is out of date, or (NEW_LEADER_ELECTED) is about to be: the metadata log will tell.

@@ -63,6 +63,18 @@ TEST(Leader, WhatWaitedForOneWhoIsAboutToJoinGoesOnWhenHesGone) {
   EXPECT_EQ(it.high_watermark(), Offset(20));
 }
 
+TEST(Leader, AFollowerThatTheControllerLeavesOutCountsOnlyWhileItMakesProgress) {
+  const Brokers brokers;
+  Leader it(b1, brokers, {}, {LeaderEpoch(3), PartitionEpoch(1), {b1, b2}, {b1, b2}}, Offset(10), Offset(10),
+            kNow);
+  it.on_fetch({b2, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(10), kNow);
+  EXPECT_FALSE(it.on_append(Offset(20), kNow));
+  const Instant later = kNow + std::chrono::seconds(2);
+  EXPECT_TRUE(it.change({LeaderEpoch(3), PartitionEpoch(2), {b1, b2}, {b1}}, later));
+  it.on_fetch({b2, BrokerEpoch(7), Offset(15), Offset(0)}, Offset(20), later);
+  EXPECT_FALSE(it.on_append(Offset(30), later));
+}
+
 // Cancelling a reassignment raises the leader epoch, but changes neither leader nor members.
 TEST(Leader, AStalledMemberIsLeftOutAfterANewEpochWithTheSameMembers) {
   const Brokers brokers;

@@ -56,7 +56,10 @@ class SlackProposer {
   // When propose() may give another result without new input.
   std::optional<Instant> next_attempt(Instant now) const;
 
-  void on_refused(Instant now) { not_before_ = now + kRetryBackoff; }
+  // A replica that is still refused after all subsets were tried is left out for longer.
+  void on_refused(Instant now) {
+    not_before_ = now + (refusals_ < 8 ? kRetryBackoff : Duration(std::chrono::seconds(1)));
+  }
   // The controller does not say which replica is ineligible, so the next proposal has another subset of those that join.
   void on_ineligible() { ++refusals_; }
   void on_changed() {
