@@ -368,6 +368,7 @@ void Node::Core::serve_controllers() {
   storage_service_ =
       make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
   storage_service_->report_disks([this] { return disks_.online(); });
+  storage_service_->report_stall([this] { return disks_.stalls().describe(); });
   if (broker_) {
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
     storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });

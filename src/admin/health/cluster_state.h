@@ -61,7 +61,9 @@ struct ClusterState {
   }
   bool is_up(int32_t broker) const {
     const auto at = brokers.find(broker);
-    return at != brokers.end() && at->second.condition == BrokerCondition::kUp;
+    const auto report = storage.find(broker);
+    return at != brokers.end() && at->second.condition == BrokerCondition::kUp &&
+           (report == storage.end() || report->second.stall.empty());
   }
 };
 

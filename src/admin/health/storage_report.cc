@@ -87,6 +87,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("tier", report.tier);
   member("holds", report.holds);
   member("remote_damage", report.remote_damage);
+  member("stall", report.stall);
 }
 
 template <class T>
@@ -150,6 +151,13 @@ Result<StorageReport> read_storage_report(const protocol::DescribeClusterRespons
   StorageReport report;
   read_report_part(&*parsed, report);
   return report;
+}
+
+Result<StorageReport> report_or_stall(Result<StorageReport> report) {
+  if (report || report.error().code != ErrorCode::kKafkaStorageError) return report;
+  StorageReport stalled;
+  stalled.stall = std::move(report.error().message);
+  return stalled;
 }
 
 }  // namespace moldau::health

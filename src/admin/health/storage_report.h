@@ -83,6 +83,7 @@ struct StorageReport {
   std::vector<std::string> stuck_replicas = {};  // messages
   std::vector<ReportedHold> holds = {};
   std::vector<ReportedDamage> remote_damage = {};  // `file` is the key of an object
+  std::string stall = {};                          // a message, if a disk does not respond
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;
@@ -92,5 +93,7 @@ using StorageReports = std::map<int32_t, StorageReport>;  // by node
 
 // UNSUPPORTED_VERSION: the node has ignored the request's field, as Apache Kafka and older releases do.
 Result<StorageReport> read_storage_report(const protocol::DescribeClusterResponse& response);
+// A node whose lanes wait for a disk can only return an error that says so. This makes a report of it.
+Result<StorageReport> report_or_stall(Result<StorageReport> report);
 
 }  // namespace moldau::health

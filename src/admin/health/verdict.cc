@@ -77,6 +77,15 @@ void add_offline_replicas(Verdict& verdict, const ClusterState& state) {
              id, count, count == 1 ? "" : "s")});
 }
 
+void add_stalled_disks(Verdict& verdict, const ClusterState& state) {
+  for (const auto& [node, report] : state.storage) {
+    if (report.stall.empty()) continue;
+    const std::string prefix = fmt::format("node {}: ", node);  // the command's errors have it already
+    verdict.reasons.push_back(
+        {"stalled_disk", report.stall.starts_with(prefix) ? report.stall : prefix + report.stall});
+  }
+}
+
 void add_full_disks(Verdict& verdict, const ClusterState& state) {
   for (const auto& [node, report] : state.storage)
     for (const ReportedDisk& disk : report.full_disks)
@@ -147,6 +156,7 @@ std::string why_voter_lags(const QuorumView& quorum, const QuorumMember& voter) 
 
 Verdict judge_health(const ClusterState& state) {
   Verdict verdict;
+  add_stalled_disks(verdict, state);
   for (const QuorumMember& member : state.quorum.members)
     if (member.is_voter && !member.caught_up)
       verdict.reasons.push_back({"lagging_voter", why_voter_lags(state.quorum, member)});

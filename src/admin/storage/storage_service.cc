@@ -161,7 +161,8 @@ void StorageService::survey(std::function<void(health::StorageReports)> done) {
   const auto round = std::make_shared<Round>(Round{{}, targets.size() + 1, std::move(done)});
   const auto collect = [&round](BrokerId node) {
     return [round, node](Result<health::StorageReport> report) {
-      if (report) round->reports[node.value] = *std::move(report);
+      if (auto known = health::report_or_stall(std::move(report)))
+        round->reports[node.value] = *std::move(known);
       if (--round->missing == 0) round->done(std::move(round->reports));
     };
   };
@@ -224,8 +225,12 @@ void StorageService::skip(const ports::StorageRequest& request, OnReport done) {
 void StorageService::describe(const ports::StorageRequest& request, OnReport done) {
   sample([this, request, pass = scrubber_.requested(),
           done = std::move(done)](const Result<StorageSample>& sampled) mutable {
-    if (!sampled) return done(std::unexpected(sampled.error()));
+    const std::string stall = stall_ ? stall_() : "";
+    if (!sampled)
+      return done(
+          std::unexpected(stall.empty() ? sampled.error() : Error{ErrorCode::kKafkaStorageError, stall}));
     health::StorageReport report = storage_report_of(*sampled, request);
+    report.stall = stall;
     report.scrub = {pass.id,          pass.finished,         pass.logs,     pass.total_logs,   pass.bytes,
                     pass.total_bytes, pass.damaged_segments, pass.failures, pass.first_failure};
     const auto image = parts_.image();

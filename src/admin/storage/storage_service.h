@@ -38,6 +38,7 @@ class StorageService final : public ports::StoragePort {
   void stop();
   using Disks = std::function<std::vector<const io::DiskReserve*>()>;
   void report_disks(Disks disks) { disks_ = std::move(disks); }
+  void report_stall(std::function<std::string()> stall) { stall_ = std::move(stall); }
   using Messages = std::function<std::vector<std::string>()>;
   void report_dead_letters(Messages stuck) { stuck_dead_letters_ = std::move(stuck); }
   void report_replicas(Messages stuck) { stuck_replicas_ = std::move(stuck); }
@@ -71,6 +72,7 @@ class StorageService final : public ports::StoragePort {
   StoragePeers peers_;
   bool cleanup_paused_;
   Disks disks_;
+  std::function<std::string()> stall_;
   Messages stuck_dead_letters_, stuck_replicas_;
   ports::TierSampler tier_;
   std::optional<Error> unavailable_;

@@ -52,7 +52,7 @@ void add_storage_reports(Cluster& cluster, health::ClusterState& state) {
   for (const auto& [id, broker] : state.brokers)
     if (state.is_up(id)) brokers.insert(id);
   for (auto& [id, report] : StorageNodes(cluster, cluster.timeout() / 2).discover(brokers))
-    if (report) state.storage[id] = *std::move(report);
+    if (auto known = health::report_or_stall(std::move(report))) state.storage[id] = *std::move(known);
 }
 
 std::vector<std::string> ignored_keys_of(BrokerId broker, const protocol::DescribeConfigsResponse& response) {

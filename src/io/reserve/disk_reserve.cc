@@ -146,7 +146,7 @@ IoStatus DiskReserve::probe() {
   speculative_->count(files_, directory_, space.volume);
   TRY_ASSIGN(const auto file, files_.open(file_path_, OpenMode::kCreate));
   TRY(file->write_at(0, as_bytes(std::string_view("\n"))));
-  return file->sync();
+  return watch_sync([&] { return file->sync(); });
 }
 
 }  // namespace moldau::io

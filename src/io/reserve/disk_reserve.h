@@ -55,6 +55,21 @@ class DiskReserve {
   bool blocks_metadata() const { return blocks_metadata_; }
   void set_blocks_metadata(bool blocks) { blocks_metadata_ = blocks; }
 
+  // Runs a call that waits for the device. While one is open and no sync ends, the disk is stalled.
+  IoStatus watch(const auto& call) {
+    ++open_calls_;
+    IoStatus done = call();
+    --open_calls_;
+    return done;
+  }
+  IoStatus watch_sync(const auto& call) {
+    IoStatus done = watch(call);
+    ++ended_syncs_;
+    return done;
+  }
+  bool has_open_call() const { return open_calls_ > 0; }
+  int64_t ended_syncs() const { return ended_syncs_; }
+
   // ---- these call the file system
 
   IoStatus measure();
@@ -79,6 +94,7 @@ class DiskReserve {
   std::atomic<int64_t> configured_, total_{0}, usable_{0};
   std::atomic<bool> blocks_metadata_{false}, favors_root_{false};
   std::atomic<bool> has_all_spares_{false};
+  std::atomic<uint32_t> open_calls_{0}, ended_syncs_{0};
   alignas(64) std::atomic<int64_t> unmeasured_bytes_{0};  // apart from what each append reads
   std::mutex file_mutex_;
   int64_t full_file_bytes_ = 0;  // before release() has shrunk the file

@@ -56,7 +56,9 @@ class ReservingFile final : public File {
     allocated_to_ = 0;
     return inner_->truncate(size);
   }
-  IoStatus sync() override { return inner_->sync(); }
+  IoStatus sync() override {
+    return reserve_->watch_sync([this] { return inner_->sync(); });
+  }
   bool cached(int64_t position, int64_t length) const override { return inner_->cached(position, length); }
   bool fresh_from(int64_t position) const override { return inner_->fresh_from(position); }
   int descriptor() const override { return inner_->descriptor(); }

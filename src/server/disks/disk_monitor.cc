@@ -30,6 +30,20 @@ void write_disk_gauges(metrics::PrometheusText& out, const std::vector<DiskGauge
   write("moldau_disk_reserve_bytes", "free space below which producers are refused", &DiskGauges::reserve);
 }
 
+io::IoStatus check_directory(io::FileSystem& files, io::DiskReserve& reserve, int64_t replicas, int64_t bytes,
+                             bool probes) {
+  // An unmounted disk leaves an empty directory that works.
+  TRY(files.status(reserve.directory() + "/" + std::string(kMetaPropertiesFile)));
+  TRY(reserve.measure());
+  if (probes) TRY(reserve.probe());
+  int64_t wanted = io::reserve_file_bytes(reserve.reserve_bytes(), replicas, bytes);
+  // It shrinks only with a probe, because a start does not know its logs yet.
+  if (const auto file = files.status(reserve.directory() + "/" + std::string(io::kReserveFile));
+      file && wanted > 0 && !probes)
+    wanted = std::max(wanted, file->size);
+  return reserve.resize_file(wanted);
+}
+
 }  // namespace
 
 void DiskMonitor::start(const std::vector<std::string>& directories, const std::string& metadata_directory,
@@ -42,6 +56,7 @@ void DiskMonitor::start(const std::vector<std::string>& directories, const std::
       disks_.push_back({reserve, has_logs ? &runtime_.directory_pool(path) : &runtime_.metadata_pool(),
                         runtime_.clock().now() + kDiskProbeInterval});
   }
+  stalls_.start(metadata_directory);
   for (Watched& disk : disks_) check(disk);
 }
 
@@ -58,6 +73,7 @@ void DiskMonitor::set_contents(const std::string& directory, int64_t replicas, i
 }
 
 void DiskMonitor::set_offline(const std::string& directory) {
+  stalls_.ignore(directory);
   for (Watched& disk : disks_) disk.is_offline |= disk.reserve->directory() == directory;
 }
 
@@ -77,22 +93,14 @@ std::optional<Duration> DiskMonitor::metadata_blocked_for() const {
 void DiskMonitor::check(Watched& disk) {
   if (disk.is_offline) return;
   const Instant now = runtime_.clock().now();
-  const bool probes = disk.is_suspect || now >= disk.next_probe;
+  // A probe tells a hung disk from a large flush, and shows which other directories are on it.
+  const bool probes = disk.is_suspect || stalls_.longest() > Duration(0) || now >= disk.next_probe;
   if (probes) disk.next_probe = now + kDiskProbeInterval;
   disk.pool->call(
       runtime_.control_lane(),
       [&files = runtime_.files(), reserve = disk.reserve, replicas = disk.replicas, bytes = disk.log_bytes,
        probes]() -> io::IoStatus {
-        // An unmounted disk leaves an empty directory that works.
-        TRY(files.status(reserve->directory() + "/" + std::string(kMetaPropertiesFile)));
-        TRY(reserve->measure());
-        if (probes) TRY(reserve->probe());
-        int64_t wanted = io::reserve_file_bytes(reserve->reserve_bytes(), replicas, bytes);
-        // It shrinks only with a probe, because a start does not know its logs yet.
-        if (const auto file = files.status(reserve->directory() + "/" + std::string(io::kReserveFile));
-            file && wanted > 0 && !probes)
-          wanted = std::max(wanted, file->size);
-        return reserve->resize_file(wanted);
+        return reserve->watch([&] { return check_directory(files, *reserve, replicas, bytes, probes); });
       },
       lifetime_.guard([this, &disk](const io::IoStatus& status) { on_checked(disk, status); }));
 }

@@ -10,6 +10,7 @@
 #include "io/lifetime.h"
 #include "io/reserve/reserving_runtime.h"
 #include "ports/metrics.h"
+#include "server/disks/disk_stalls.h"
 
 namespace moldau::server {
 
@@ -27,7 +28,11 @@ class DiskMonitor {
   // `directories`: those that the node has locked.
   void start(const std::vector<std::string>& directories, const std::string& metadata_directory,
              Events events);
-  void stop() { lifetime_.end(); }
+  void stop() {
+    lifetime_.end();
+    stalls_.stop();
+  }
+  DiskStalls& stalls() { return stalls_; }
   void set_reserve(int64_t bytes);
   void set_contents(const std::string& directory, int64_t replicas, int64_t log_bytes);
   void set_offline(const std::string& directory);
@@ -55,6 +60,7 @@ class DiskMonitor {
   void log_change(Watched& disk);
 
   io::ReservingRuntime& runtime_;
+  DiskStalls stalls_{runtime_};
   Events events_;
   std::vector<Watched> disks_;
   io::Lifetime lifetime_;

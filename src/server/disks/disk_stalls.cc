@@ -1,0 +1,66 @@
+#include "server/disks/disk_stalls.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "io/stall_watch.h"
+#include "metadata/degraded_deadline.h"
+
+namespace moldau::server {
+namespace {
+
+constexpr Duration kStallTick = std::chrono::seconds(1);
+
+}  // namespace
+
+void DiskStalls::Wait::tick(bool waits, int64_t progress) {
+  lasts = waits && was_waiting && progress == seen_progress ? lasts + kStallTick : Duration(0);
+  was_waiting = waits;
+  seen_progress = progress;
+}
+
+void DiskStalls::start(const std::string& metadata_directory) {
+  for (const auto& reserve : runtime_.files().reserves())
+    disks_.push_back({reserve, reserve->directory() == metadata_directory});
+  if (const io::StallWatch* watch = runtime_.stall_watch()) lanes_.resize(watch->lanes());
+  tick();
+}
+
+void DiskStalls::ignore(const std::string& directory) {
+  std::erase_if(disks_, [&](const Disk& disk) { return disk.reserve->directory() == directory; });
+}
+
+void DiskStalls::tick() {
+  const Duration before = longest();
+  for (Disk& disk : disks_) disk.wait.tick(disk.reserve->has_open_call(), disk.reserve->ended_syncs());
+  const io::StallWatch* watch = runtime_.stall_watch();
+  for (size_t i = 0; i < lanes_.size(); ++i) lanes_[i].tick(watch->is_stalled(i), watch->stalls(i));
+  timer_ = runtime_.control_lane().after(kStallTick, [this] { tick(); });
+  if (longest() != before && listener_) listener_();
+}
+
+Duration DiskStalls::longest() const {
+  Duration longest{};
+  for (const Disk& disk : disks_) longest = std::max(longest, disk.wait.lasts);
+  for (const Wait& lane : lanes_)
+    if (lane.was_waiting) longest = std::max(longest, lane.lasts + io::StallWatch::kStalledAfter);
+  return longest;
+}
+
+bool DiskStalls::serves_with_old_metadata() const {
+  return std::ranges::none_of(lanes_, &Wait::was_waiting) &&
+         std::ranges::any_of(disks_,
+                             [](const Disk& disk) { return disk.has_metadata && disk.wait.was_waiting; });
+}
+
+std::string DiskStalls::describe() const {
+  if (longest() < degraded_deadline()) return {};
+  const auto worst = std::ranges::max_element(disks_, {}, [](const Disk& disk) { return disk.wait.lasts; });
+  const bool is_known = worst != disks_.end() && worst->wait.lasts > Duration(0);
+  return fmt::format("{} has not responded for {} s",
+                     is_known ? "the disk of " + worst->reserve->directory() : "a disk",
+                     to_ms(longest()) / 1000);
+}
+
+}  // namespace moldau::server

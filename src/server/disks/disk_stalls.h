@@ -1,0 +1,51 @@
+// DiskStalls: measures for how long a node has been waiting for a disk (docs/internals/degraded-brokers.md). Owner: the control lane.
+//
+// It counts its own ticks instead of reading the clock, so that a paused process does not blame its disks.
+#pragma once
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "io/reserve/reserving_runtime.h"
+
+namespace moldau::server {
+
+class DiskStalls {
+ public:
+  explicit DiskStalls(io::ReservingRuntime& runtime) : runtime_(runtime) {}
+
+  void start(const std::string& metadata_directory);
+  void stop() { timer_.cancel(); }
+  void ignore(const std::string& directory);  // it is offline
+  // Called after each tick that changes longest().
+  void set_listener(std::function<void()> listener) { listener_ = std::move(listener); }
+
+  Duration longest() const;
+  // The metadata log is stalled, but no lane is. The broker would go on leading without hearing of its successor.
+  bool serves_with_old_metadata() const;
+  // For health, as in "the disk of /data has not responded for 12 s". Empty below the deadline.
+  std::string describe() const;
+
+ private:
+  struct Wait {
+    void tick(bool waits, int64_t progress);
+
+    bool was_waiting = false;
+    int64_t seen_progress = 0;
+    Duration lasts{};
+  };
+  struct Disk {
+    std::shared_ptr<io::DiskReserve> reserve;
+    bool has_metadata = false;
+    Wait wait = {};
+  };
+  void tick();
+
+  io::ReservingRuntime& runtime_;
+  std::vector<Disk> disks_;
+  std::vector<Wait> lanes_;
+  std::function<void()> listener_;
+  io::Timer timer_;
+};
+
+}  // namespace moldau::server
