@@ -287,6 +287,9 @@ void BrokerSide::build_lifecycle() {
   });
   lifecycle_->on_registered(
       [this](bool claim_refused) { assignment_->verdicts().on_registered(claim_refused); });
+  parts_.disks.stalls().set_listener([this] {
+    if (ready_) lifecycle_->heartbeat_soon();
+  });
   await_clock_comparison(*partitions_);
   lifecycle_->on_heartbeat([this](const auto& response) { compare_clocks(*partitions_, response); });
   drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
@@ -305,6 +308,12 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const 
   const ControllerRegistration* controller =
       parts_.follower.images().current(home_).controllers().find(parts_.storage.raft->leader().leader);
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
+  if (controller && has_conflicts_version(controller->features)) {
+    heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
+    heartbeat.has_old_metadata = heartbeat.stalled_ms > 0 && parts_.disks.stalls().serves_with_old_metadata();
+    for (const auto& [leader, late] : replication_->silent_leaders().overdue(home_.clock().now()))
+      heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
+  }
   // In doubt it is sent, because without a comparison the broker trusts its own clock.
   if (!controller || has_conflicts_version(controller->features))
     heartbeat.clock_ms = home_.clock().wall_ms();

@@ -34,6 +34,7 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
   follower_quota_ = std::make_shared<ReplicationQuota>(windows, window);
   ReplicaFetchOptions fetching = fetch_options(p_.options);
   fetching.quota = follower_quota_;
+  fetching.silent_leaders = silent_leaders_;
   if (p_.options.boolean("broker.crash.detection.enable")) fetching.on_leader_lost = p_.on_leader_lost;
   fetching.in_quorum_isr = [&images = p_.images, self = p_.options.node_id](const io::Lane& lane,
                                                                             const TopicPartition& id) {

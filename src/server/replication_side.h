@@ -34,6 +34,7 @@ class ReplicationSide {
   // From here on followers that lag leave the ISR, until the lanes' upkeep is stopped.
   void start();
   void stop() { sender_->stop(); }
+  SilentLeaders& silent_leaders() { return *silent_leaders_; }
   // What is throttled (KIP-73), and the number of fetchers. On the control lane.
   void apply(const ClusterImage& image, const ClusterDelta& delta);
 
@@ -41,6 +42,7 @@ class ReplicationSide {
   void throttle(const ClusterImage& image, const Uuid& topic, std::string_view name);
 
   Parts p_;
+  std::shared_ptr<SilentLeaders> silent_leaders_ = std::make_shared<SilentLeaders>();
   std::shared_ptr<ReplicationQuota> leader_quota_, follower_quota_;
   std::unique_ptr<AlterPartitionSender> sender_;
   std::unique_ptr<ReplicaFetchers> fetchers_;

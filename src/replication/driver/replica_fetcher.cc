@@ -83,7 +83,9 @@ ReplicaFetcher::ReplicaFetcher(io::Lane& lane, io::Logger& logger, Partitions& p
       leader_(connect_(at)),
       leader_id_(leader),
       name_(std::move(name)),
-      options_(options) {}
+      options_(options) {
+  if (options_.silent_leaders) options_.silent_leaders->watch(leader, due_);
+}
 
 // ---- which partitions
 
@@ -119,6 +121,7 @@ void ReplicaFetcher::move_to(const io::Endpoint& at) {
 
 void ReplicaFetcher::stop() {
   stopped_ = true;
+  *due_ = SilentLeaders::kNothingDue;
   partitions_.clear();
   watched_.clear();
   leader_.reset();
@@ -215,11 +218,15 @@ void ReplicaFetcher::hold_back() {
 }
 
 void ReplicaFetcher::round() {
+  if (!asking_ && session_.empty()) *due_ = SilentLeaders::kNothingDue;
   if (stopped_ || asking_ || appending_ > 0 || pause_ || session_.empty()) return;
   hold_back();
   const ReplicaFetchSession::Request wanted = session_.next();
   if (session_.empty() && wanted.forget.empty()) return;  // all have left before they were told
   asking_ = true;
+  // Large responses take their time while all partitions catch up.
+  if (!connected_ || watched_.size() < partitions_.size())
+    *due_ = std::min(due_->load(), lane_.clock().now() + from_ms(options_.max_wait_ms));
   ports::ask<FetchRequest>(
       *leader_, request(wanted), options_.timeout,
       [weak = weak_from_this()](Result<Response> response) {
@@ -279,6 +286,7 @@ void ReplicaFetcher::on_response(Result<Response> response) {
     return;
   }
   failing_ = false;
+  *due_ = SilentLeaders::kNothingDue;
   const FetchResponse& message = response->message;
   size_t count = 0;
   for (const auto& topic : message.responses) count += topic.partitions.size();

@@ -19,6 +19,7 @@
 #include "ports/peer.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
+#include "replication/driver/silent_leaders.h"
 #include "replication/follower.h"
 #include "replication/partition/partitions.h"
 #include "replication/replica_fetch_session.h"
@@ -39,6 +40,7 @@ struct ReplicaFetchOptions {
   std::function<bool(const io::Lane&, const TopicPartition&)> in_quorum_isr{};
   // The connection to a leader broke after a fetch had succeeded. Called on the fetcher's lane; may be empty.
   std::function<void(BrokerId leader)> on_leader_lost{};
+  std::shared_ptr<SilentLeaders> silent_leaders{};  // may be null
 };
 
 struct FollowOrder {
@@ -123,6 +125,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   // Partitions whose place in the session may change without a response: they back off, or are behind and may be throttled.
   std::set<TopicPartition> watched_;
   ReplicaFetchSession session_;
+  std::shared_ptr<SilentLeaders::Due> due_ = std::make_shared<SilentLeaders::Due>(SilentLeaders::kNothingDue);
   bool asking_ = false;   // a request is under way
   size_t appending_ = 0;  // batches of its answer that aren't in the logs yet
   bool waking_ = false;
