@@ -1219,6 +1219,15 @@ components:
           properties:
             count: {type: integer}
             last: {type: array, items: {type: string}}
+        degraded_brokers:
+          type: array
+          items:
+            type: object
+            required: [broker, cause, for_ms]
+            properties:
+              broker: {type: integer}
+              cause: {type: string}
+              for_ms: {type: integer}
         detected_crashes:
           type: object
           required: [count, last]

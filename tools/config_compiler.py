@@ -190,6 +190,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
 | `auto.heal.enable` | `false` | [Replace lost brokers and move replicas automatically](../operate/healing.md). That page has the other `auto.heal.*` keys. |
 | `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |
+| `broker.degradation.detection.enable` | `true` | [Replace a broker that runs but cannot work](../operate/recover.md#degraded-brokers). |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
 | `group.share.delivery.backoff.ms` | `0` (off) | [Pause between the deliveries of a record](../operate/queues.md). It doubles up to `group.share.delivery.backoff.max.ms`. |
 | `log.cleanup.paused` | `false` | Pause retention and compaction, as [after a lost quorum](../operate/recover.md#lost-quorum). |

@@ -169,6 +169,10 @@ void print_status(Session& session, const json::Value& status) {
               {"healing", counted("healing", "state")}};
   for (const json::Value& cause : json::elements(json::find(json::find(&status, "healing"), "waits_for")))
     d.fields.push_back({"healing_waits", text_of(&cause)});
+  for (const json::Value& broker : json::elements(json::find(&status, "degraded_brokers")))
+    d.fields.push_back({"degraded", "broker " + text_of(broker, "broker") + ", for " +
+                                        duration_text(json::find(&broker, "for_ms")) + ": " +
+                                        text_of(broker, "cause")});
   d.tables = {counts_table(status, "partitions"), counts_table(status, "replicas")};
   Table running{"operations", {"operation", "of", "step", "progress", "runs", "left", "waits_for"}, {}};
   for (const json::Value& o : json::elements(json::find(&status, "operations")))

@@ -290,7 +290,9 @@ Result<HeartbeatPlan> plan_heartbeat(const ControllerView& view,
   facts.caught_up = request.current_metadata_offset >= broker.registered_at.value;
   facts.leads_partitions = view.index.leads_any(id);
   if (const auto until = view.sessions.shutdown_offset(id))
-    facts.others_caught_up = *until <= view.sessions.lowest_active_offset(view.image);
+    facts.others_caught_up = *until <= view.sessions.lowest_active_offset(view.image, [&](BrokerId other) {
+      return view.is_degraded(other);
+    });
 
   HeartbeatPlan plan;
   BrokerChanges changes(view, broker, plan);

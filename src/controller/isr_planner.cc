@@ -5,6 +5,7 @@
 #include "base/planted_bug.h"
 #include "controller/broker_planner.h"
 #include "controller/partition/partition_changes.h"
+#include "controller/partition/unfit_replicas.h"
 
 namespace moldau {
 namespace {
@@ -130,6 +131,10 @@ class Alterations {
       for (Member& member : members) member.epoch = BrokerEpoch(-1);
     if (const ErrorCode e = check_isr(view_, *p, members, wish.leader_recovery_state); e != ErrorCode::kNone)
       return e;
+    if (std::ranges::any_of(members, [&](const Member& m) {
+          return !p->isr.contains(m.id) && is_left_out(view_, topic, index, *p, m.id);
+        }))
+      return ErrorCode::kIneligibleReplica;
     PartitionTarget target = changes_.target_by_config(topic, index, *p);
     target.isr = ids_of(members);
     if (const ErrorCode e = check_slack(view_, target, wish.slack); e != ErrorCode::kNone) return e;

@@ -16,6 +16,7 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
   out.delete_topic_enable = options.boolean("delete.topic.enable");
   out.session_timeout = from_ms(options.integer("broker.session.timeout.ms"));
   out.crash_detection = options.boolean("broker.crash.detection.enable");
+  out.degradation_detection = options.boolean("broker.degradation.detection.enable");
   out.inter_broker_listener =
       options.is_broker ? options.inter_broker_listener_name : options.text("inter.broker.listener.name");
   out.auto_leader_rebalance = options.boolean("auto.leader.rebalance.enable");

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "base/simulation_hooks.h"
 #include "controller/activation.h"
 #include "controller/broker_planner.h"
 #include "controller/election/unclean_notice.h"
@@ -172,7 +173,17 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, std::str
 void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat) {
   log_ends().add(replay_.image(), heartbeat, now());
   work_.elect_soon();
-  if (std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full)) work_.review_full_leaders();
+  const BrokerId id(heartbeat.broker_id);
+  const Instant at = now();
+  const bool changed = options_.degradation_detection && degraded_.add(heartbeat, at);
+  const DegradedBrokers::Verdict* verdict = degraded_.find(id);
+  if (verdict) reached<"a broker is degraded">();
+  if (changed)
+    warn(fmt::format("broker {} is {}", id.value,
+                     verdict ? "degraded: " + verdict->cause : "no longer degraded"));
+  // A verdict that is only held keeps the broker out, but takes nothing more from it.
+  if ((verdict && verdict->confirmed == at) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full))
+    work_.review_unfit(id);
   if (damage_.add(replay_.image(), heartbeat)) work_.review_reassignments();
   if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();
 }

@@ -42,7 +42,8 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
             raft_.voter_history().kraft_version(),
             {},
             &derived_.log_ends(),
-            &damage_};
+            &damage_,
+            options_.degradation_detection ? &degraded_ : nullptr};
   }
   BrokerSessions& sessions() { return sessions_; }
   const PreferredReplicas& preferred_replicas() const { return derived_.preferred(); }
@@ -154,6 +155,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   Derived derived_{*this, work_};
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
   DamageReports damage_;
+  DegradedBrokers degraded_{3 * options_.session_timeout};
   BrokerSessions sessions_;
   ReportedClocks clocks_{active_since_};
   RandomStream random_;

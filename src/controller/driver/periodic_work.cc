@@ -8,7 +8,7 @@
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
 #include "controller/election/damaged_leaders.h"
-#include "controller/election/full_leaders.h"
+#include "controller/election/unfit_moves.h"
 #include "controller/election_planner.h"
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
@@ -82,15 +82,21 @@ void PeriodicWork::move_damaged_leaders() {
     review_damaged_leaders();
 }
 
-void PeriodicWork::review_full_leaders() {
-  if (running_ && !std::exchange(moving_full_, true)) go_on(&PeriodicWork::move_full_leaders);
+void PeriodicWork::review_unfit(BrokerId broker) {
+  if (running_ && unfit_.insert(broker).second && unfit_.size() == 1) go_on(&PeriodicWork::move_from_unfit);
 }
 
-void PeriodicWork::move_full_leaders() {
-  moving_full_ = false;
-  const OwnPlan pass = plan_full_leaders(term_.view(), elections_per_pass());
-  if (term_.apply_own(pass, {Operation::kPreferredElection}, "the leader's disk is full") && pass.more)
-    review_full_leaders();
+void PeriodicWork::move_from_unfit() {
+  for (const BrokerId broker : std::exchange(unfit_, {})) {
+    const bool is_degraded = term_.view().is_degraded(broker);
+    const OwnPlan pass = plan_unfit_moves(term_.view(), broker, elections_per_pass());
+    const std::string why =
+        "broker " + std::to_string(broker.value) + (is_degraded ? " is degraded" : " has a full disk");
+    if (term_.apply_own(pass, {is_degraded ? Operation::kIsrChange : Operation::kPreferredElection, broker},
+                        why) &&
+        pass.more)
+      review_unfit(broker);
+  }
 }
 
 void PeriodicWork::elect_soon() {

@@ -31,14 +31,14 @@ class PeriodicWork {
   void review_reassignments();
   // Moves leaderships away from damaged replicas, in tasks of their own.
   void review_damaged_leaders();
-  void review_full_leaders();  // likewise, from full disks
+  void review_unfit(BrokerId broker);  // it is degraded, or has a full disk
 
  private:
   void elect_from_log_ends();
   void review_leaderless();
   void complete_reassignments();
   void move_damaged_leaders();
-  void move_full_leaders();
+  void move_from_unfit();
   void balance();
   void elect_uncleanly();
   void sweep();
@@ -59,7 +59,7 @@ class PeriodicWork {
   bool filling_ = false;                         // fill_next() is on its way
   bool electing_ = false;                        // elect_from_log_ends() is on its way
   bool moving_damaged_ = false;                  // move_damaged_leaders() is on its way
-  bool moving_full_ = false;                     // move_full_leaders() is on its way
+  std::set<BrokerId> unfit_;                     // not empty: move_from_unfit() is on its way
   bool completing_ = false;                      // complete_reassignments() is on its way
   bool review_again_ = false;                    // a configuration has changed since its first pass
   bool completion_failed_ = false;               // the next sweep tries again

@@ -5,6 +5,7 @@
 
 #include "controller/election/log_end_election.h"
 #include "controller/partition/partition_change.h"
+#include "controller/partition/unfit_replicas.h"
 
 namespace moldau {
 
@@ -13,6 +14,7 @@ CleanElection::CleanElection(const ControllerView& view, const TopicPartition& w
                              const std::function<bool(BrokerId)>& avoided)
     : view_(view), partition_(partition), replicas_(compare_replicas(view, which, partition)) {
   const auto keep_best = [&](const ComparedReplica*& best, const ComparedReplica& replica) {
+    if (is_passed_over(view, which, partition, replica.id)) return;
     if (replica.report && replica.electable && (!best || is_better(replica, *best, avoided))) best = &replica;
   };
   const std::optional<Elected> by_log_ends =

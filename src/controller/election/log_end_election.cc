@@ -5,6 +5,7 @@
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "controller/partition/partition_changes.h"
+#include "controller/partition/unfit_replicas.h"
 #include "controller/state/log_end_reports.h"
 
 namespace moldau {
@@ -28,14 +29,16 @@ LogEndElection::LogEndElection(const ControllerView& view, const TopicPartition&
          .clean = partition.is_clean_member(id) || is_planted(PlantedBug::kCountsUncleanMember),
          .unfenced = broker && !broker->fenced,
          .acceptable = acceptable_(id) && !has_left(view, partition, id),
-         .log_end = view.log_ends ? view.log_ends->log_end(view.image, which, id) : std::nullopt});
+         .log_end = view.log_ends ? view.log_ends->log_end(view.image, which, id) : std::nullopt,
+         .passed_over = is_passed_over(view, which, partition, id)});
   }
 }
 
 const LogEndElection::Member* LogEndElection::longest_acceptable(bool only_clean) const {
   const Member* longest = nullptr;
   for (const Member& member : members_) {
-    if (!member.acceptable || !member.log_end || (only_clean && !member.clean)) continue;
+    if (!member.acceptable || !member.log_end || (only_clean && (!member.clean || member.passed_over)))
+      continue;
     if (!longest || member.log_end > longest->log_end) longest = &member;
   }
   return longest;
@@ -48,7 +51,8 @@ std::optional<Elected> LogEndElection::clean_winner() const {
     if (std::ranges::count_if(members_, covered) >= needed) return Elected{longest->id, false};
   }
   const auto last = std::ranges::find(members_, partition_.last_leader, &Member::id);
-  if (last == members_.end() || !last->clean || !last->acceptable || !last->log_end) return std::nullopt;
+  if (last == members_.end() || !last->clean || last->passed_over || !last->acceptable || !last->log_end)
+    return std::nullopt;
   reached<"the clean last leader is elected alone">();
   return Elected{last->id, false};
 }

@@ -18,6 +18,7 @@ class LogEndElection {
     bool unfenced = false;
     bool acceptable = false;  // it may lead
     std::optional<Offset> log_end;
+    bool passed_over = false;  // see is_passed_over()
   };
 
   // `partition` awaits log ends.

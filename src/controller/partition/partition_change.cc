@@ -225,7 +225,7 @@ void put_return_to_no_slack(const PartitionTarget& target, const MetadataVersion
                        .elects_from_logs = target.elects_from_logs,
                        .damaged = target.damaged,
                        .may_be_damaged = target.may_be_damaged,
-                       .lacks_space = target.lacks_space};
+                       .unfit = target.unfit};
   protocol::PartitionChangeRecord more;
   put_change_without_slack(rest, version, more);
   if (more.isr) record.isr = std::move(more.isr);

@@ -63,13 +63,11 @@ struct PartitionTarget {
   // See DamageReports.
   std::function<bool(BrokerId)> damaged = [](BrokerId) { return false; };
   std::function<bool(BrokerId)> may_be_damaged = [](BrokerId) { return false; };
-  std::function<bool(BrokerId)> lacks_space = [](BrokerId) {
-    return false;
-  };  // while other in-sync replicas have it
+  std::function<bool(BrokerId)> unfit = [](BrokerId) { return false; };  // see is_unfit()
 
   // The replicas that an election passes over if it has a choice.
   auto avoided() const {
-    return [this](BrokerId id) { return damaged(id) || lacks_space(id); };
+    return [this](BrokerId id) { return damaged(id) || unfit(id); };
   }
 };
 

@@ -8,7 +8,7 @@
 #include "controller/partition/partition_states.h"
 #include "controller/partition/replica_states.h"
 #include "controller/partition/slack_change.h"
-#include "metadata/healing_version.h"
+#include "controller/partition/unfit_replicas.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/safety_version.h"
 
@@ -71,31 +71,6 @@ std::string why_no_transition(const ClusterImage& image, const PartitionRegistra
   const ReplicaState from = state_of(image, &before, id), to = state_after(image, after, id, from);
   if (from == to || find_transition(from, to)) return {};
   return "replica " + std::to_string(id.value) + " would go from " + pair_of(name_of(from), name_of(to));
-}
-
-// Null: the broker has not reported it.
-const BrokerSessions::Disk* reported_disk(const ControllerView& view, const PartitionRegistration& partition,
-                                          BrokerId replica) {
-  const auto disks = view.sessions.disks_of(replica);
-  if (disks.empty() || !partition.replicas.contains(replica)) return nullptr;
-  for (const auto& disk : disks)
-    if (disks.size() == 1 || disk.directory_id == partition.directory_of(replica)) return &disk;
-  return nullptr;
-}
-
-// Whether the replica's disk is full, while enough in-sync replicas for acks=all have twice their reserve. If all disks fill
-// together, another leader would only push its followers out of the ISR.
-bool is_fuller_than_isr(const ControllerView& view, const TopicImage& topic,
-                        const PartitionRegistration& partition, BrokerId replica) {
-  const auto* own = reported_disk(view, partition, replica);
-  if (!own || !BrokerSessions::is_full(*own)) return false;
-  const auto with_space = std::ranges::count_if(partition.isr.raw(), [&](int32_t id) {
-    const auto* disk = reported_disk(view, partition, BrokerId(id));
-    // Apache Kafka and older releases never report, but leave the ISR when their disk is full.
-    return disk ? disk->usable_bytes / 2 >= disk->reserve_bytes
-                : !has_healing_version(view.image, BrokerId(id));
-  });
-  return with_space >= effective_min_isr(view.image, topic, view.options);
 }
 
 }  // namespace
@@ -190,8 +165,8 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
       return view.damage->may_be_damaged(view.image, which, id);
     };
   }
-  target.lacks_space = [&view = view_, &topic, &partition](BrokerId id) {
-    return is_fuller_than_isr(view, topic, partition, id);
+  target.unfit = [&view = view_, &topic, index, &partition](BrokerId id) {
+    return is_unfit(view, topic, index, partition, id);
   };
   target.elr_enabled = elr_enabled_;
   if (!elr_enabled_) return target;

@@ -61,11 +61,12 @@ std::optional<Instant> BrokerSessions::next_expiry() const {
   return by_contact_.begin()->first + timeout_ + Duration(1);
 }
 
-Offset BrokerSessions::lowest_active_offset(const ClusterImage& image) const {
+Offset BrokerSessions::lowest_active_offset(const ClusterImage& image,
+                                            const std::function<bool(BrokerId)>& ignored) const {
   Offset lowest{std::numeric_limits<int64_t>::max()};
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& registration) {
     const Broker* broker = find(id);
-    if (registration.fenced || (broker && broker->shutdown_offset)) return;
+    if (registration.fenced || (broker && broker->shutdown_offset) || (ignored && ignored(id))) return;
     lowest = std::min(lowest, broker ? broker->offset : Offset(-1));
   });
   return lowest;

@@ -3,6 +3,7 @@
 // term. Owner: the controller's lane.
 #pragma once
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -43,8 +44,9 @@ class BrokerSessions {
   // How far the broker has the metadata, by its heartbeats.
   void heard_offset(BrokerId id, Offset offset) { brokers_[id].offset = offset; }
   Offset offset_of(BrokerId id) const;  // -1: it was never heard
-  // Of all active brokers that don't shut down; the largest offset of all if there is none.
-  Offset lowest_active_offset(const ClusterImage& image) const;
+  // Of all active brokers that neither shut down nor are `ignored`; the largest offset of all if there is none.
+  Offset lowest_active_offset(const ClusterImage& image,
+                              const std::function<bool(BrokerId)>& ignored = {}) const;
 
   // Controlled shutdown is complete when every active broker has the metadata up to here. The first call
   // counts.

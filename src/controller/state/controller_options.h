@@ -29,6 +29,7 @@ struct ControllerOptions {
   Duration session_timeout = std::chrono::seconds(9);  // broker.session.timeout.ms
   bool crash_detection = true;                         // broker.crash.detection.enable
   std::string inter_broker_listener;                   // the listener that crash detection tries first
+  bool degradation_detection = true;                   // broker.degradation.detection.enable
   bool auto_leader_rebalance = true;                   // auto.leader.rebalance.enable
   Duration leader_imbalance_interval = std::chrono::seconds(300);  // leader.imbalance.check.interval.seconds
   Duration unclean_election_interval = std::chrono::minutes(5);    // unclean.leader.election.interval.ms

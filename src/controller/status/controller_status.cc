@@ -16,7 +16,7 @@ ControllerStatus::LeavingBroker leaving_broker(const ControllerView& view, Broke
   ControllerStatus::LeavingBroker leaving{id, view.index.led_by(id), view.sessions.shutdown_offset(id), {}};
   if (!leaving.until) return leaving;
   view.image.brokers().for_each([&](BrokerId other, const BrokerRegistration& broker) {
-    if (broker.is_active() && !view.sessions.is_shutting_down(other) &&
+    if (broker.is_active() && !view.sessions.is_shutting_down(other) && !view.is_degraded(other) &&
         view.sessions.offset_of(other) < *leaving.until)
       leaving.behind.push_back(other);
   });
@@ -50,6 +50,8 @@ ControllerStatus observe(const ControllerView& view, RunningOperations& operatio
   }
   view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     if (!broker.fenced && broker.in_controlled_shutdown) status.leaving.push_back(leaving_broker(view, id));
+    if (const auto* verdict = view.degraded && !broker.fenced ? view.degraded->find(id) : nullptr)
+      status.degraded.push_back({id, verdict->cause, now - verdict->since});
   });
   for (const auto& [cause, pass] : operations.passes())
     status.passes.push_back({cause, pass, now - pass.since, most_records(view, cause)});

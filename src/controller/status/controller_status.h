@@ -44,6 +44,11 @@ struct ControllerStatus {
     TopicPartition which;
     Duration lasts{};
   };
+  struct Degraded {
+    BrokerId id;
+    std::string cause;
+    Duration lasts{};
+  };
   struct LeavingBroker {  // in controlled shutdown
     BrokerId id;
     int64_t leads = 0;
@@ -76,6 +81,7 @@ struct ControllerStatus {
   std::vector<TopicPartition> placeholders;  // partitions with some, the first kMostListed
   int64_t with_placeholders = 0;             // all
   std::vector<LeavingBroker> leaving;
+  std::vector<Degraded> degraded;
   std::vector<Pass> passes;
   std::vector<Deletion> deletions;
   std::vector<Removals> removals;

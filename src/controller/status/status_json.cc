@@ -316,6 +316,11 @@ std::string status_json(const ControllerStatus& status, const ClusterImage& imag
     crashes.push_back(
         json::Object{{"broker", crash.broker.value}, {"at_ms", crash.at}, {"evidence", crash.evidence}});
   out["detected_crashes"] = json::Object{{"count", status.term.crashes}, {"last", std::move(crashes)}};
+  json::Array degraded;
+  for (const ControllerStatus::Degraded& broker : status.degraded)
+    degraded.push_back(
+        json::Object{{"broker", broker.id.value}, {"cause", broker.cause}, {"for_ms", to_ms(broker.lasts)}});
+  out["degraded_brokers"] = std::move(degraded);
   return json::serialize(std::move(out)) + "\n";
 }
 

@@ -36,6 +36,10 @@ void DiskStalls::tick() {
   for (Disk& disk : disks_) disk.wait.tick(disk.reserve->has_open_call(), disk.reserve->ended_syncs());
   const io::StallWatch* watch = runtime_.stall_watch();
   for (size_t i = 0; i < lanes_.size(); ++i) lanes_[i].tick(watch->is_stalled(i), watch->stalls(i));
+  // The controller may now replace this broker without its hearing of that. The other lanes must acknowledge nothing more.
+  may_be_replaced_ = is_metadata_stalled() &&
+                     (may_be_replaced_ || (!serves_with_old_metadata() && longest() >= degraded_deadline()));
+  runtime_.files().refuse_new_data(may_be_replaced_);
   timer_ = runtime_.control_lane().after(kStallTick, [this] { tick(); });
   if (longest() != before && listener_) listener_();
 }
@@ -48,10 +52,13 @@ Duration DiskStalls::longest() const {
   return longest;
 }
 
+bool DiskStalls::is_metadata_stalled() const {
+  return std::ranges::any_of(
+      disks_, [](const Disk& disk) { return disk.has_metadata && disk.wait.lasts > Duration(0); });
+}
+
 bool DiskStalls::serves_with_old_metadata() const {
-  return std::ranges::none_of(lanes_, &Wait::was_waiting) &&
-         std::ranges::any_of(disks_,
-                             [](const Disk& disk) { return disk.has_metadata && disk.wait.was_waiting; });
+  return is_metadata_stalled() && !may_be_replaced_ && std::ranges::none_of(lanes_, &Wait::was_waiting);
 }
 
 std::string DiskStalls::describe() const {

@@ -40,11 +40,13 @@ class DiskStalls {
     Wait wait = {};
   };
   void tick();
+  bool is_metadata_stalled() const;
 
   io::ReservingRuntime& runtime_;
   std::vector<Disk> disks_;
   std::vector<Wait> lanes_;
   std::function<void()> listener_;
+  bool may_be_replaced_ = false;
   io::Timer timer_;
 };
 

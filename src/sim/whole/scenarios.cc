@@ -20,6 +20,8 @@ ClusterPlan plan_of(const Scenario& scenario, uint64_t seed) {
   plan.node_configs = scenario.node_configs;
   plan.node_configs.try_emplace("replica.lag.time.max.ms", "30000");
   plan.node_configs.try_emplace("auto.leader.rebalance.enable", "false");
+  plan.node_configs.try_emplace("broker.degradation.detection.enable",
+                                "false");  // scripts hold faults in place
   const bool second_round = (seed - 1) / all_scenarios().size() % 2 == 1;
   plan.node_configs.try_emplace("broker.crash.detection.enable", second_round ? "true" : "false");
   plan.each_producer_kind = true;

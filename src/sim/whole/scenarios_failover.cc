@@ -72,6 +72,17 @@ void deposed_leader_goes_on(ClusterStage& s) {
   s.expect("it commits nothing that the new leader lacked", sight.high_watermark <= epoch_start);
 }
 
+// The leader has the longest log, and reports it.
+void unreachable_leader_is_replaced(ClusterStage& s) {
+  const int old = s.leader();
+  for (const int id : s.followers()) s.cut(old, id);
+  s.await(
+      "another broker leads", [&] { return s.leader() >= 0 && s.leader() != old; }, 15s);
+  s.expect("the election is clean, and nobody is fenced",
+           s.partition().recovery_state == LeaderRecoveryState::kRecovered && !s.registration(old).fenced);
+  s.await_commits();
+}
+
 void both_holders_are_away(ClusterStage& s) {
   const Roles r = stall_a_follower(s);
   s.cut_from_controllers(r.holder);
@@ -441,6 +452,9 @@ std::vector<Scenario> failover_scenarios() {
       {.name = "CrashedLeaderIsReplacedAtOnce",
        .script = crashed_leader_is_replaced_at_once,
        .node_configs = {{"broker.crash.detection.enable", "true"}, {"broker.session.timeout.ms", "9000"}}},
+      {.name = "UnreachableLeaderIsReplaced",
+       .script = unreachable_leader_is_replaced,
+       .node_configs = {{"broker.degradation.detection.enable", "true"}}},
   };
 }
 

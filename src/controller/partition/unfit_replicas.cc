@@ -1,0 +1,89 @@
+#include "controller/partition/unfit_replicas.h"
+
+#include <algorithm>
+
+#include "controller/configs/topic_configs.h"
+#include "controller/damage/damage_reports.h"
+#include "metadata/healing_version.h"
+#include "metadata/topic_names.h"
+
+namespace moldau {
+namespace {
+
+// Null: the broker has not reported it.
+const BrokerSessions::Disk* reported_disk(const ControllerView& view, const PartitionRegistration& partition,
+                                          BrokerId replica) {
+  const auto disks = view.sessions.disks_of(replica);
+  if (disks.empty() || !partition.replicas.contains(replica)) return nullptr;
+  for (const auto& disk : disks)
+    if (disks.size() == 1 || disk.directory_id == partition.directory_of(replica)) return &disk;
+  return nullptr;
+}
+
+// Whether the replica's disk is full, while enough in-sync replicas for acks=all have twice their reserve. If all disks fill
+// together, another leader would only push its followers out of the ISR.
+bool is_fuller_than_isr(const ControllerView& view, const TopicImage& topic,
+                        const PartitionRegistration& partition, BrokerId replica) {
+  const auto* own = reported_disk(view, partition, replica);
+  if (!own || !BrokerSessions::is_full(*own)) return false;
+  const auto with_space = std::ranges::count_if(partition.isr.raw(), [&](int32_t id) {
+    const auto* disk = reported_disk(view, partition, BrokerId(id));
+    // Apache Kafka and older releases never report, but leave the ISR when their disk is full.
+    return disk ? disk->usable_bytes / 2 >= disk->reserve_bytes
+                : !has_healing_version(view.image, BrokerId(id));
+  });
+  return with_space >= effective_min_isr(view.image, topic, view.options);
+}
+
+// The in-sync replicas that could do without this one.
+int64_t count_sound(const ControllerView& view, const TopicPartition& which,
+                    const PartitionRegistration& partition, BrokerId replica) {
+  const DegradedBrokers::Verdict* verdict = view.degraded->find(replica);
+  return std::ranges::count_if(partition.isr.raw(), [&](int32_t number) {
+    const BrokerId id(number);
+    const auto* disk = reported_disk(view, partition, id);
+    if ((disk && BrokerSessions::is_full(*disk)) || (view.damage && view.damage->is_damaged(which, id)))
+      return false;
+    // A cancelled reassignment takes an added replica away again.
+    return view.image.is_active(id) && !view.sessions.is_leaving(id) &&
+           !partition.adding_replicas.contains(id) &&
+           view.degraded->is_sound(id, verdict ? verdict->since : Instant::min());
+  });
+}
+
+// A leader can still hand over in order, and internal topics go on.
+bool is_too_full_to_follow(const ControllerView& view, const TopicImage& topic,
+                           const PartitionRegistration& partition, BrokerId replica) {
+  const auto* disk = reported_disk(view, partition, replica);
+  constexpr int64_t kLargeBatchBytes = 1 << 20;
+  return disk && disk->usable_bytes < std::max(disk->reserve_bytes / 2, kLargeBatchBytes) &&
+         replica != partition.leader && !is_internal_topic(topic.name) &&
+         is_fuller_than_isr(view, topic, partition, replica);
+}
+
+}  // namespace
+
+bool is_unfit(const ControllerView& view, const TopicImage& topic, PartitionId index,
+              const PartitionRegistration& partition, BrokerId replica) {
+  const bool has_trouble = view.is_degraded(replica) || (view.degraded && replica != partition.leader &&
+                                                         view.degraded->was_stalled(replica));
+  return (has_trouble && count_sound(view, {topic.id, index}, partition, replica) > 0) ||
+         is_fuller_than_isr(view, topic, partition, replica);
+}
+
+bool is_left_out(const ControllerView& view, const TopicImage& topic, PartitionId index,
+                 const PartitionRegistration& partition, BrokerId replica) {
+  if (!view.degraded ||
+      (!view.is_degraded(replica) && !is_too_full_to_follow(view, topic, partition, replica)))
+    return false;
+  return count_sound(view, {topic.id, index}, partition, replica) >=
+         std::max<int64_t>(effective_min_isr(view.image, topic, view.options), partition.slack + 1);
+}
+
+bool is_passed_over(const ControllerView& view, const TopicPartition& which,
+                    const PartitionRegistration& partition, BrokerId replica) {
+  return partition.slack > 0 && partition.in_conflict.empty() && view.is_degraded(replica) &&
+         count_sound(view, which, partition, replica) > partition.slack;
+}
+
+}  // namespace moldau

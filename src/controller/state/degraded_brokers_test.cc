@@ -1,0 +1,73 @@
+#include "controller/state/degraded_brokers.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct DegradedBrokersTest : testing::Test {
+  // Each broker in `beats` sends its heartbeat once a second.
+  void run_for(Duration time) {
+    for (const Instant end = now + time; now < end; now += 1s)
+      for (auto& [id, beat] : beats) {
+        beat.broker_id = id;
+        brokers.add(beat, now);
+      }
+  }
+  bool is_degraded(int32_t id) const { return brokers.find(BrokerId(id)) != nullptr; }
+
+  DegradedBrokers brokers{20s};
+  std::map<int32_t, protocol::BrokerHeartbeatRequest> beats{{1, {}}, {2, {}}, {3, {}}};
+  Instant now;
+};
+
+TEST_F(DegradedBrokersTest, AVerdictIsHeldButEndsWithARestart) {
+  beats[1].stalled_ms = beats[2].stalled_ms = 5000;
+  run_for(1s);
+  beats[1].stalled_ms = beats[2].stalled_ms = 0;
+  ++beats[2].broker_epoch;
+  run_for(19s);
+  EXPECT_TRUE(is_degraded(1));
+  EXPECT_FALSE(is_degraded(2));
+  run_for(1s);
+  EXPECT_TRUE(brokers.is_sound(BrokerId(1)));
+}
+
+TEST_F(DegradedBrokersTest, ASlowDiskIsNeitherDegradedNorSound) {
+  beats[1].stalled_ms = 1000;
+  run_for(60s);
+  EXPECT_FALSE(is_degraded(1) || brokers.is_sound(BrokerId(1)));
+}
+
+TEST_F(DegradedBrokersTest, ABrokerThatWasNotHeardIsNotSound) {
+  run_for(1s);
+  beats.erase(1);
+  EXPECT_FALSE(brokers.is_sound(BrokerId(4)) || brokers.is_sound(BrokerId(1), now));
+  run_for(5s);
+  EXPECT_FALSE(brokers.is_sound(BrokerId(1)));
+}
+
+TEST_F(DegradedBrokersTest, ItTakesTwoWitnessesWithoutOtherTrouble) {
+  beats[2].silent_leaders = {{1, 9000}};
+  beats[3].silent_leaders = {{1, 9000}, {2, 1000}};
+  run_for(60s);
+  EXPECT_FALSE(is_degraded(1) || brokers.is_sound(BrokerId(2)));
+  beats[3].silent_leaders.pop_back();
+  run_for(2s);
+  EXPECT_TRUE(is_degraded(1) && brokers.is_sound(BrokerId(2)));
+}
+
+TEST_F(DegradedBrokersTest, APauseThatIsOverDegradesNobody) {
+  run_for(10s);
+  beats.erase(1);
+  beats[2].silent_leaders = beats[3].silent_leaders = {{1, 6000}};
+  run_for(6s);
+  beats[1] = {};
+  run_for(3s);
+  EXPECT_FALSE(is_degraded(1));
+}
+
+}  // namespace
+}  // namespace moldau
