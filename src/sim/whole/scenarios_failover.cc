@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "raft/driver/raft_driver.h"
 #include "sim/whole/cluster_stage.h"
 #include "sim/whole/scenarios.h"
 
@@ -80,6 +81,18 @@ void unreachable_leader_is_replaced(ClusterStage& s) {
       "another broker leads", [&] { return s.leader() >= 0 && s.leader() != old; }, 15s);
   s.expect("the election is clean, and nobody is fenced",
            s.partition().recovery_state == LeaderRecoveryState::kRecovered && !s.registration(old).fenced);
+  s.await_commits();
+}
+
+void unreachable_controller_resigns(ClusterStage& s) {
+  const Roles r = roles_of(s);
+  const int active = s.node(r.holder).process().inside().raft->leader().leader.value;
+  for (const int id : {r.leader, r.laggard, r.holder}) {
+    s.node(id).ill = true;
+    s.cut(id, active);
+  }
+  s.kill(r.leader);
+  s.await_election();
   s.await_commits();
 }
 
@@ -452,6 +465,9 @@ std::vector<Scenario> failover_scenarios() {
       {.name = "CrashedLeaderIsReplacedAtOnce",
        .script = crashed_leader_is_replaced_at_once,
        .node_configs = {{"broker.crash.detection.enable", "true"}, {"broker.session.timeout.ms", "9000"}}},
+      {.name = "UnreachableControllerResigns",
+       .script = unreachable_controller_resigns,
+       .node_configs = {{"broker.degradation.detection.enable", "true"}}},
       {.name = "UnreachableLeaderIsReplaced",
        .script = unreachable_leader_is_replaced,
        .node_configs = {{"broker.degradation.detection.enable", "true"}}},
