@@ -138,21 +138,23 @@ TEST(StreamCheck, FindsAFlippedBitInPiecesOfAnySize) {
   std::vector<uint8_t> bytes(2 * kSize, kMagic2);
   for (const size_t i : {0U, 1U}) {
     uint8_t* batch = bytes.data() + i * kSize;
-    stamp_batch(batch, Offset(static_cast<int64_t>(i)), LeaderEpoch(0));
+    stamp_batch(batch, Offset(static_cast<int64_t>(2 * i)), LeaderEpoch(0));
+    store_be<int32_t>(batch + 23, 1);  // two offsets
     store_be<int32_t>(batch + 8, kSize - kBatchOverhead);
     store_be<uint32_t>(batch + 17, crc32c(Bytes(batch, kSize).subspan(kCrcCoverageStart)));
   }
   const auto passes = [&](size_t piece) {
-    StreamCheck check(Offset(0), Offset(2), std::ssize(bytes));
+    LeaderEpochs epochs;
+    epochs.assign(LeaderEpoch(0), Offset(0));
+    StreamCheck check(Offset(0), Offset(4), std::ssize(bytes), epochs);
     for (size_t at = 0; at < bytes.size(); at += piece)
       if (!check.add(Bytes(bytes).subspan(at, std::min(piece, bytes.size() - at)))) return false;
     return true;
   };
   for (size_t i = 0; i < bytes.size(); ++i) {
     EXPECT_TRUE(passes(i + 1));
-    const bool in_leader_epoch = i % kSize >= kBatchOverhead && i % kSize < kMagicOffset;
     bytes[i] ^= 1;
-    EXPECT_EQ(passes(13), in_leader_epoch) << i;
+    EXPECT_FALSE(passes(13)) << i;
     bytes[i] ^= 1;
   }
 }

@@ -7,24 +7,40 @@
 namespace moldau::tiered {
 
 Status StreamCheck::add(Bytes piece) {
-  const BatchHeader header(head_.data());
   while (!piece.empty()) {
-    const bool in_head = head_bytes_ < head_.size();
-    const Bytes part = piece.first(std::min(piece.size(), in_head ? head_.size() - head_bytes_ : body_left_));
+    const bool in_head = head_bytes_ < kCrcCoverageStart;
+    const Bytes part =
+        piece.first(std::min(piece.size(), in_head ? kCrcCoverageStart - head_bytes_ : body_left_));
     piece = piece.subspan(part.size());
+    const Bytes kept = part.first(std::min(part.size(), head_.size() - head_bytes_));
+    std::ranges::copy(kept, head_.data() + head_bytes_);
+    head_bytes_ += kept.size();
     if (in_head) {
-      std::ranges::copy(part, head_.data() + head_bytes_);
-      head_bytes_ += part.size();
-      if (head_bytes_ == head_.size()) TRY(begin_batch());
+      if (head_bytes_ == kCrcCoverageStart) TRY(begin_batch());
       continue;
     }
     crc_ = crc32c_extend(crc_, part);
     body_left_ -= part.size();
-    if (body_left_ > 0) continue;
-    if (header.magic() == kMagic2 && header.crc() != crc_) return damaged();
-    batch_position_ += static_cast<int64_t>(header.size());
-    head_bytes_ = 0;
+    if (body_left_ == 0) TRY(end_batch());
   }
+  return {};
+}
+
+// The checksum omits the base offset and the leader epoch.
+Status StreamCheck::end_batch() {
+  const BatchHeader header(head_.data());
+  if (header.magic() == kMagic2) {
+    if (header.crc() != crc_ || header.last_offset() >= end_) return damaged();
+    min_offset_ = header.next_offset();
+    const LeaderEpoch epoch = header.leader_epoch();
+    if (epoch != kNoLeaderEpoch && epochs_.epoch_for_offset(header.last_offset()).value_or(epoch) != epoch)
+      ++other_epochs_;
+  }
+  batch_position_ += static_cast<int64_t>(header.size());
+  head_bytes_ = 0;
+  // Several show that the history is wrong. No repair would change them, so the upload would never succeed.
+  if (batch_position_ == size_ && other_epochs_ == 1)
+    return fail(ErrorCode::kCorruptMessage, "the leader epoch of a batch is damaged");
   return {};
 }
 

@@ -92,7 +92,9 @@ Status SegmentUpload::make_custom_metadata() {
 
 void SegmentUpload::put_records() {
   may_withdraw_ = !is_trial();
-  const auto check = std::make_shared<StreamCheck>(local_.base, local_.end, local_.size);
+  LeaderEpochs epochs;
+  for (const EpochEntry& entry : remote_.epochs) epochs.assign(entry.epoch, entry.start);
+  const auto check = std::make_shared<StreamCheck>(local_.base, local_.end, local_.size, std::move(epochs));
   ports::ObjectStore::Put request;
   request.key = object_key(context_.options.key_prefix, log_.name(), remote_, ObjectKind::kLog);
   request.file = {std::move(records_), 0, local_.size};
