@@ -41,6 +41,10 @@ class StallWatch {
   // stalled, but not before this returns. Call the result on the control lane.
   Task or_when_stalled(size_t lane, Task done);
 
+  // Ends the connections of all data lanes, stalled or not, if the runtime can do that.
+  void hang_up() const { hang_up_(); }
+  void set_hang_up(std::function<void()> hang_up) { hang_up_ = std::move(hang_up); }
+
  private:
   struct alignas(64) WatchedLane {
     std::atomic<uint64_t> calls{0};  // odd during a call
@@ -66,6 +70,7 @@ class StallWatch {
   std::vector<WatchedLane> lanes_;
   std::atomic<bool> checking_{false};
   std::vector<std::string> directories_;
+  std::function<void()> hang_up_ = [] {};
   Timer timer_;
 };
 

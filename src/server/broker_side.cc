@@ -63,6 +63,16 @@ ReplicaMoveOptions move_options(const config::BrokerValues& values, size_t direc
   return {static_cast<int>(threads.value_or(static_cast<int64_t>(directories))), rate.value_or(INT64_MAX)};
 }
 
+bool ends_a_leadership(const ImageChange& change, BrokerId self) {
+  for (const auto& [topic, changed] : change.delta->topics)
+    for (const PartitionId index : changed.partitions) {
+      const PartitionRegistration* before = change.delta->before->partition({topic, index});
+      const PartitionRegistration* after = change.image->partition({topic, index});
+      if (before && after && before->leader == self && after->leader != self) return true;
+    }
+  return false;
+}
+
 }  // namespace
 
 BrokerSide::BrokerSide(Parts parts, Events events)
@@ -406,6 +416,9 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));
   }
   if (!change.delta->brokers.empty()) directories_->journals().apply(*change.image);
+  if (DiskStalls& stalls = parts_.disks.stalls();
+      stalls.longest() > Duration(0) && ends_a_leadership(change, options_.node_id))
+    stalls.on_leaders_moved();
   if (tier_) tier_->apply(change.image, change.delta);
   replication_->apply(*change.image, *change.delta);
   synced_->begin_image(change.image, *change.delta);

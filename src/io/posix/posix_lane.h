@@ -41,6 +41,7 @@
 
 #include "io/lane.h"
 #include "io/mailbox.h"
+#include "io/posix/open_sockets.h"
 #include "io/posix/poller.h"
 #include "io/timer_queue.h"
 
@@ -76,6 +77,7 @@ class PosixLane final : public Lane {
   void drop_tasks();
 
   // For what belongs to this lane: used from inside, or while no thread runs the lane.
+  OpenSockets& sockets() { return sockets_; }
   Poller& poller() { return poller_; }
 
  private:
@@ -123,6 +125,7 @@ class PosixLane final : public Lane {
   std::atomic<int64_t> hops_{0};  // others only read it
   TimerQueue timers_;
   TaskRing queue_;
+  OpenSockets sockets_;
   Poller poller_{queue_};
   std::vector<Outbox> outboxes_;  // by the receiver's index
   std::vector<int> written_;      // those with a letter

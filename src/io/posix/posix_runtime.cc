@@ -39,6 +39,9 @@ class ReactorRuntime final : public PosixRuntime {
       stall_watch_.emplace(
           *control_, [this](Task task) { control_->post_now(std::move(task)); }, logger_, pointers_.size());
       for (Lane* lane : pointers_) static_cast<PosixLane*>(lane)->join(pointers_, *stall_watch_);
+      stall_watch_->set_hang_up([this] {
+        for (size_t i = 0; i < pointers_.size(); ++i) lanes_[i]->sockets().shut_down();
+      });
     } else {
       control_ = lanes_.front().get();
     }

@@ -22,7 +22,10 @@ constexpr int64_t kMostFileBytes = int64_t{1} << 20;  // of one sendfile: other 
 PosixSocket::PosixSocket(PosixLane& lane, Descriptor descriptor, const Tcp::endpoint& peer)
     : lane_(lane), descriptor_(std::move(descriptor)), watch_(lane.poller(), descriptor_.get()), peer_(peer) {
   // Out of memory for the registration: closed, as the first call finds out.
-  if (watch_.error() != 0) descriptor_ = Descriptor();
+  if (watch_.error() != 0)
+    descriptor_ = Descriptor();
+  else
+    lane_.sockets().add(descriptor_.get());
 }
 
 Endpoint PosixSocket::local() const {

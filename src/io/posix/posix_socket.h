@@ -13,6 +13,7 @@ class PosixSocket final : public Socket {
  public:
   // Made, used and destroyed on the lane, or destroyed when it no longer runs. `descriptor` is non-blocking.
   PosixSocket(PosixLane& lane, Descriptor descriptor, const Tcp::endpoint& peer);
+  ~PosixSocket() override { lane_.sockets().remove(descriptor_.get()); }
 
   using Socket::read_some;
   IoResult<size_t> read_some(std::span<const MutableBytes> into) override;

@@ -11,6 +11,9 @@ namespace moldau::server {
 namespace {
 
 constexpr Duration kStallTick = std::chrono::seconds(1);
+constexpr Duration kUntilOthersKnow = std::chrono::milliseconds(200);  // of a change that this node has seen
+constexpr Duration kUntilReplaced =
+    std::chrono::seconds(3);  // the controller waits for the others' next heartbeats
 
 }  // namespace
 
@@ -37,11 +40,26 @@ void DiskStalls::tick() {
   const io::StallWatch* watch = runtime_.stall_watch();
   for (size_t i = 0; i < lanes_.size(); ++i) lanes_[i].tick(watch->is_stalled(i), watch->stalls(i));
   // The controller may now replace this broker without its hearing of that. The other lanes must acknowledge nothing more.
+  const bool might_be_replaced = may_be_replaced_;
   may_be_replaced_ = is_metadata_stalled() &&
                      (may_be_replaced_ || (!serves_with_old_metadata() && longest() >= degraded_deadline()));
   runtime_.files().refuse_new_data(may_be_replaced_);
+  if (may_be_replaced_ && !might_be_replaced) hang_up_after(kUntilReplaced);
   timer_ = runtime_.control_lane().after(kStallTick, [this] { tick(); });
   if (longest() != before && listener_) listener_();
+}
+
+void DiskStalls::on_leaders_moved() {
+  hang_up_after(kUntilOthersKnow);
+}
+
+void DiskStalls::hang_up_after(Duration delay) {
+  hang_up_ = runtime_.control_lane().after(delay, [this] {
+    if (longest() < degraded_deadline() / 2 || !runtime_.stall_watch()) return;
+    runtime_.logger().warn(
+        "server", "closing all client connections, because their requests may wait for a stalled disk");
+    runtime_.stall_watch()->hang_up();
+  });
 }
 
 Duration DiskStalls::longest() const {

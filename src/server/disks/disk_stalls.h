@@ -15,10 +15,16 @@ class DiskStalls {
   explicit DiskStalls(io::ReservingRuntime& runtime) : runtime_(runtime) {}
 
   void start(const std::string& metadata_directory);
-  void stop() { timer_.cancel(); }
+  void stop() {
+    timer_.cancel();
+    hang_up_.cancel();
+  }
   void ignore(const std::string& directory);  // it is offline
   // Called after each tick that changes longest().
   void set_listener(std::function<void()> listener) { listener_ = std::move(listener); }
+
+  // Requests that wait for the disk hold their clients, so these are disconnected and find the new leaders.
+  void on_leaders_moved();
 
   Duration longest() const;
   // The metadata log is stalled, but no lane is. The broker would go on leading without hearing of its successor.
@@ -40,6 +46,7 @@ class DiskStalls {
     Wait wait = {};
   };
   void tick();
+  void hang_up_after(Duration delay);
   bool is_metadata_stalled() const;
 
   io::ReservingRuntime& runtime_;
@@ -47,7 +54,7 @@ class DiskStalls {
   std::vector<Wait> lanes_;
   std::function<void()> listener_;
   bool may_be_replaced_ = false;
-  io::Timer timer_;
+  io::Timer timer_, hang_up_;
 };
 
 }  // namespace moldau::server

@@ -6,7 +6,7 @@ from compat.copies.nodes import TWO_IN_SYNC, new_cluster
 from compat.copies.records import expect_kept, write, write_many
 from harness import batches, bodies
 from harness.bodies_admin import BROKER
-from harness.client import Connection
+from harness.client import Closed, Connection
 from harness.commands import moldau, moldau_json
 from harness.stalled_disk import StalledDisk
 from harness.topics import alter_configs, create
@@ -21,7 +21,7 @@ SYNCED = TWO_IN_SYNC | {"flush.messages": "1"}
 def unanswered_write(leader):
     with Connection(leader.port) as connection:
         connection.send("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
-        yield
+        yield connection
 
 
 def wait_for_isr(cluster, isr):
@@ -38,8 +38,10 @@ def test_a_leader_whose_writes_hang_is_replaced_and_comes_back(context):
     disk = StalledDisk(hung, hung.data / "t-0")
     create(cluster.start(), "t", [1, 2, 3], configs=TWO_IN_SYNC)
     records = write_many(hung, "t")
-    with disk.stalled(), unanswered_write(hung):
+    with disk.stalled(), unanswered_write(hung) as held:
         wait_for_isr(cluster, [2, 3])
+        with pytest.raises(Closed):
+            held.receive()
         records.append(write(other, "t", b"later"))
         assert degraded(cluster) == [1]
         wait_until(lambda: "node 1: a disk has not responded for" in moldau_json(other, "cluster health", code=1)["reasons"][0]["message"],
