@@ -382,6 +382,16 @@ TEST_F(ManifestTest, TheOnlyCopyTellsDamageFromATornWrite) {
   }
 }
 
+TEST_F(ManifestTest, AZeroedBatchInsideASectorIsATornWrite) {
+  ASSERT_TRUE(log->roll(now) && flush() && append({}, {.leader_epoch = LeaderEpoch(2)}));
+  const std::vector<uint8_t> zeros(static_cast<size_t>(log->segments().back().size));
+  ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(2)}));
+  ASSERT_TRUE((*disk->open(log_file(Offset(60)), io::OpenMode::kReadWrite))->write_at(0, Bytes(zeros)));
+  how.only_copy = true;
+  ASSERT_TRUE(open());
+  EXPECT_EQ(log->log_end(), Offset(60));
+}
+
 TEST_F(ManifestTest, ABatchBehindTheDamagedLastListedOneStays) {
   const int64_t listed_size = log->segments().back().size;
   ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(2)}));

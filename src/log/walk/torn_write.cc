@@ -13,7 +13,8 @@ constexpr int64_t kSmallestSectorBytes = 512;
 io::IoResult<bool> has_unwritten_sector(const io::File& file, const DamagedRange& range) {
   std::array<uint8_t, kSmallestSectorBytes> sector{};
   for (int64_t at = range.begin_byte; at < range.end_byte;) {
-    const int64_t length = kSmallestSectorBytes - (at % kSmallestSectorBytes);
+    // After a failed sync, the next batch may have been written behind the zeros in the same sector.
+    const int64_t length = std::min(kSmallestSectorBytes - (at % kSmallestSectorBytes), range.end_byte - at);
     TRY_ASSIGN(const size_t read, file.read_at(at, MutableBytes(sector).first(static_cast<size_t>(length))));
     // A base offset begins with zeros.
     const bool is_offset =
