@@ -111,6 +111,14 @@ class Broker:
     def kill9(self):
         self.process.kill9()
 
+    def tear_second_batch(self, topic):
+        """Zeroes it in the first segment of partition 0, as if it had never reached the disk."""
+        segment = self.data / f"{topic}-0" / f"{0:020}.log"
+        content = segment.read_bytes()
+        begin = 12 + int.from_bytes(content[8:12])
+        size = 12 + int.from_bytes(content[begin + 8:begin + 12])
+        segment.write_bytes(content[:begin] + bytes(size) + content[begin + size:])
+
     def make_crash_unclean(self):
         """After kill9(): the directory looks restored, so the crash counts as a power loss, although no record is lost."""
         (self.data / "meta.properties").touch()

@@ -87,6 +87,6 @@ def batches_behind_an_invalid_unflushed_one_stay_readable(context):
         moldau(node, "produce", "orders", input=value)
     node.kill9()
     node.make_crash_unclean()
-    (node.data / "orders-0" / f"{0:020}.log").write_bytes(node.log_bytes("orders").replace(b"second", bytes(6)))
+    node.tear_second_batch("orders")
     assert moldau(node.start(), "consume", "orders", "--exit").stdout.split() == ["first"]
     assert b"third" in b"".join(path.read_bytes() for path in (node.data / "orders-0").glob("removed-*.batches"))

@@ -24,7 +24,7 @@ def removed_batches_can_be_produced_again(context):
     written = lines(node, "orders", "--exit")
     node.kill9()
     node.make_crash_unclean()
-    (node.data / "orders-0" / f"{0:020}.log").write_bytes(node.log_bytes("orders").replace(b"second", bytes(6)))
+    node.tear_second_batch("orders")
     node.start()
 
     [file] = json.loads(removed(node.data, "--format", "json").stdout)
