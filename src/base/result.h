@@ -9,17 +9,26 @@
 
 namespace moldau {
 
+// Why a storage error may pass, so that a later try may succeed.
+enum class Shortage : uint8_t {
+  kNone,         // it doesn't pass: the device can't be trusted
+  kDiskSpace,    // the disk or the quota is full
+  kDescriptors,  // or the kernel's memory
+};
+
 struct Error {
   ErrorCode code = ErrorCode::kUnknownServerError;
   std::string message;  // names the thing, the value, the reason and, for an operator, the way out
+  Shortage shortage = Shortage::kNone;
 };
 
 template <class T>
 using Result = std::expected<T, Error>;
 using Status = Result<void>;
 
-inline std::unexpected<Error> fail(ErrorCode code, std::string message = {}) {
-  return std::unexpected<Error>(Error{code, std::move(message)});
+inline std::unexpected<Error> fail(ErrorCode code, std::string message = {},
+                                   Shortage shortage = Shortage::kNone) {
+  return std::unexpected<Error>(Error{code, std::move(message), shortage});
 }
 inline std::unexpected<Error> invalid_config(std::string why) {
   return fail(ErrorCode::kInvalidConfig, std::move(why));

@@ -22,8 +22,12 @@ struct IoError {
   Kind kind = Kind::kFailed;
   std::string message;  // names the path or address and the system's reason
 
+  friend Shortage shortage_of(const IoError& error) {
+    if (error.kind == Kind::kNoSpace) return Shortage::kDiskSpace;
+    return error.kind == Kind::kTooMany ? Shortage::kDescriptors : Shortage::kNone;
+  }
   Error to_error(ErrorCode code = ErrorCode::kKafkaStorageError) && {
-    return Error{code, std::move(message)};
+    return Error{code, std::move(message), shortage_of(*this)};
   }
 };
 

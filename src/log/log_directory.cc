@@ -102,7 +102,8 @@ LogDirectory::LogDirectory(io::FileSystem& files, io::Logger& logger, const Opti
       log_dirs_(options.log_dirs) {}
 
 Error LogDirectory::error_of(const std::string& doing, const io::IoError& error) const {
-  return {ErrorCode::kKafkaStorageError, root_ + ": cannot " + doing + ": " + error.message};
+  return {ErrorCode::kKafkaStorageError, root_ + ": cannot " + doing + ": " + error.message,
+          shortage_of(error)};
 }
 
 Error LogDirectory::broken(const std::string& doing, const io::IoError& error) {

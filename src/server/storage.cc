@@ -259,9 +259,11 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   if (std::ranges::find(options.log_dirs, options.metadata_log_dir) == options.log_dirs.end()) {
     auto lock = runtime.files().lock(options.metadata_log_dir + "/" + std::string(kLockFile));
     if (!lock)
-      return invalid_config("metadata.log.dir=" + options.metadata_log_dir +
-                            " can't be locked: " + lock.error().message +
-                            ". If another node uses it, stop that node, or give this one another directory");
+      return fail(ErrorCode::kInvalidConfig,
+                  "metadata.log.dir=" + options.metadata_log_dir +
+                      " can't be locked: " + lock.error().message +
+                      ". If another node uses it, stop that node, or give this one another directory",
+                  shortage_of(lock.error()));
     storage.metadata_lock = std::move(*lock);
   }
   TRY_ASSIGN(storage.bootstrap, read_bootstrap_records(runtime.files(), options.metadata_log_dir,

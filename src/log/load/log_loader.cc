@@ -35,7 +35,8 @@ Status LogLoader::load(LogTruncator& truncator) {
   if (!loaded) {
     if (how_.shortage) *how_.shortage = shortage_of(loaded.error());
     return fail(ErrorCode::kKafkaStorageError,
-                log_.files.name() + ": cannot load the log: " + loaded.error().message);
+                log_.files.name() + ": cannot load the log: " + loaded.error().message,
+                shortage_of(loaded.error()));
   }
   Status restored = truncator.restore_active(how_.now_ms);
   if (!restored && how_.shortage) *how_.shortage = log_.files.shortage();

@@ -4,11 +4,6 @@
 
 namespace moldau {
 
-Shortage shortage_of(const io::IoError& error) {
-  if (!may_heal(error)) return Shortage::kNone;
-  return error.kind == io::IoError::Kind::kNoSpace ? Shortage::kDiskSpace : Shortage::kDescriptors;
-}
-
 void LogFiles::fence(const std::string& why) {
   if (fenced_) return;
   fenced_ = true;
@@ -22,7 +17,7 @@ std::unexpected<Error> LogFiles::storage_error(const std::string& doing, const i
   const std::string sentence = name() + ": cannot " + doing + ": " + error.message;
   shortage_ = shortage_of(error);
   if (fences) fence(sentence);
-  return fail(ErrorCode::kKafkaStorageError, sentence);
+  return fail(ErrorCode::kKafkaStorageError, sentence, shortage_);
 }
 
 Status LogFiles::usable() const {

@@ -11,14 +11,6 @@
 
 namespace moldau {
 
-// Why a storage error may pass, so that a later try may succeed.
-enum class Shortage {
-  kNone,         // it doesn't pass: the device can't be trusted
-  kDiskSpace,    // the disk or the quota is full
-  kDescriptors,  // or the kernel's memory
-};
-Shortage shortage_of(const io::IoError& error);
-
 class LogFiles {
  public:
   LogFiles(io::FileSystem& disk, io::Logger& logger, std::string directory)

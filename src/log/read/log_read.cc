@@ -15,7 +15,7 @@ constexpr int64_t kMaxVerifiedOnLane = 64 << 10;
 
 std::unexpected<Error> read_error(const std::string& name, const Miss& miss) {
   return fail(miss.corrupt ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError,
-              name + ": cannot read: " + miss.error->message);
+              name + ": cannot read: " + miss.error->message, shortage_of(*miss.error));
 }
 
 std::unexpected<Error> damaged_at(const std::string& name, Offset offset) {

@@ -81,7 +81,8 @@ void CommitDelivery::on_chunk(const std::shared_ptr<Loading>& loading, const Res
     return {};
   };
   if (const auto visited = visit_batches(*chunk, visitor); !visited)
-    return core_.fault({visited.error().code, name + ": " + visited.error().message});
+    return core_.fault(
+        {visited.error().code, name + ": " + visited.error().message, visited.error().shortage});
   load_chunk(loading);
 }
 

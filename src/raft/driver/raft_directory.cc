@@ -74,12 +74,4 @@ Status write_election_state(io::FileSystem& files, const std::string& metadata_l
                                  as_bytes(format_election_state(state))));
 }
 
-bool lacks_disk_space(const Error& error) {
-  return error.message.contains("No space left on device") || error.message.contains("Disk quota exceeded");
-}
-
-bool lacks_descriptors(const Error& error) {
-  return error.code == ErrorCode::kKafkaStorageError && error.message.contains("Too many open files");
-}
-
 }  // namespace moldau

@@ -26,9 +26,12 @@ Result<std::optional<ElectionState>> read_election_state(io::FileSystem& files,
 Status write_election_state(io::FileSystem& files, const std::string& metadata_log_dir,
                             const ElectionState& state);  // durable
 
-// Whether a storage error was EMFILE or ENFILE. Errors of the log keep only the system's text of their cause.
-bool lacks_descriptors(const Error& error);
-bool lacks_disk_space(const Error& error);  // ENOSPC or EDQUOT
+inline bool lacks_descriptors(const Error& error) {
+  return error.shortage == Shortage::kDescriptors;
+}
+inline bool lacks_disk_space(const Error& error) {
+  return error.shortage == Shortage::kDiskSpace;
+}
 inline bool is_shortage(const Error& error) {
   return lacks_descriptors(error) || lacks_disk_space(error);
 }

@@ -533,7 +533,7 @@ void RaftLog::run_reopen(FileRepair repair, io::Task done) {
     if (core_.ended()) return;
     if (!recovered) {
       const Error& error = recovered.error();
-      if (!lacks_descriptors(error) && !error.message.contains("No space left")) return core_.fault(error);
+      if (!is_shortage(error)) return core_.fault(error);
       core_.log_limited(io::Level::kWarn, "retrying the repair of the metadata log: " + error.message);
       reopen_retry_ = core_.lane.after(kReopenRetry,
                                        [this, repair = std::move(repair), done = std::move(done)]() mutable {

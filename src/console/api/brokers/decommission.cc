@@ -26,7 +26,8 @@ Result<int32_t> drained_broker(const Call& call) {
 }
 
 std::unexpected<Error> drain_failure(int32_t broker, const Error& error) {
-  const auto& [code, message] = error;
+  const ErrorCode code = error.code;
+  const std::string& message = error.message;
   if (code == ErrorCode::kClusterAuthorizationFailed || code == ErrorCode::kTopicAuthorizationFailed)
     return fail(code,
                 "You may not plan a decommissioning. That needs Describe on the cluster, and Describe and "
