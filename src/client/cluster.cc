@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "protocol/frame.h"
 #include "protocol/messages/find_coordinator.h"
 
@@ -317,12 +318,13 @@ Result<BrokerId> Cluster::coordinator(std::string_view group) {
 
 bool Retry::again(ErrorCode error, std::string_view awaited) {
   if (!is_retriable(error) || error == ErrorCode::kBrokerNotAvailable) return false;
-  if (cluster_.wire().now() + pause_ > until_) return false;
+  constexpr Backoff kBackoff{std::chrono::milliseconds(20), std::chrono::milliseconds(500)};
+  const auto pause = kBackoff.delay_before(until_, failures_++, cluster_.wire().now());
+  if (!pause) return false;
   if (cluster_.wire().now() >= report_from_)
     cluster_.report_wait(awaited.empty() ? fmt::format("this error to pass: {}", error_name(error))
                                          : std::string(awaited));
-  cluster_.wire().pause(pause_);
-  pause_ = std::min<Duration>(2 * pause_, std::chrono::milliseconds(500));
+  cluster_.wire().pause(*pause);
   return true;
 }
 

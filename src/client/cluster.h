@@ -175,7 +175,7 @@ class Retry {
   Cluster& cluster_;
   Instant until_;
   Instant report_from_ = cluster_.wire().now() + kNoticeableWait;
-  Duration pause_ = std::chrono::milliseconds(20);
+  int failures_ = 0;
 };
 
 // "orders: TOPIC_ALREADY_EXISTS: Topic 'orders' already exists."

@@ -24,7 +24,7 @@ void ControllerRegistrar::apply(ImageChange change, io::Task done) {
 
 void ControllerRegistrar::on_leader_change(const LeaderAndEpoch& leader) {
   led_by_another_ = leader.leader != kNoBroker && leader.leader != options_.node_id;
-  retry_ = kFirstRetry;
+  failures_ = 0;
   timer_.cancel();
   register_if_due();
 }
@@ -54,11 +54,10 @@ void ControllerRegistrar::answered(const Status& outcome) {
   if (registered_) return;
   runtime_.logger().limited(io::Level::kWarn, "controller",
                             "not registered with the active controller: " + outcome.error().message);
-  timer_ = lane_.after(retry_, [this] {
+  timer_ = lane_.after(kRetry.delay(failures_++, lane_.clock().now()), [this] {
     timer_.cancel();
     register_if_due();
   });
-  retry_ = std::min(kLongestRetry, 2 * retry_);
 }
 
 }  // namespace moldau

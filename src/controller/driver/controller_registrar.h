@@ -2,6 +2,7 @@
 // the active controller. The active one writes its own registration itself, when its term begins.
 // Owner: the control lane.
 #pragma once
+#include "base/backoff.h"
 #include "controller/state/controller_options.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
@@ -13,8 +14,7 @@ namespace moldau {
 
 class ControllerRegistrar final : public ImageSubscriber, public RaftListener {
  public:
-  static constexpr Duration kFirstRetry = std::chrono::milliseconds(100);
-  static constexpr Duration kLongestRetry = std::chrono::minutes(2);
+  static constexpr Backoff kRetry{std::chrono::milliseconds(100), std::chrono::minutes(2)};
 
   // `controller` is the active one, wherever it is.
   ControllerRegistrar(io::Runtime& runtime, ports::ControllerPort& controller,
@@ -36,7 +36,7 @@ class ControllerRegistrar final : public ImageSubscriber, public RaftListener {
   bool may_register_ = false;  // the metadata version knows of controllers
   bool registered_ = false;    // as the image says, or as the active controller has answered
   bool in_flight_ = false;
-  Duration retry_ = kFirstRetry;
+  int failures_ = 0;
   io::Timer timer_;
   io::Lifetime lifetime_;
 };

@@ -92,10 +92,10 @@ TEST_F(RegistrarTest, AFailureIsTriedAgainLaterAndLater) {
     const size_t before = asked();
     controller.controller_registrations.back().refuse(ErrorCode::kRequestTimedOut);
     EXPECT_EQ(asked(), before);
-    runtime.advance(pause - 1ms);
+    runtime.advance(pause * 8 / 10 - 1ms);
     EXPECT_EQ(asked(), before);
-    runtime.advance(1ms);
-    EXPECT_EQ(asked(), before + 1);
+    runtime.advance(pause * 4 / 10 + 1ms);  // the jitter
+    ASSERT_EQ(asked(), before + 1);
   }
 }
 

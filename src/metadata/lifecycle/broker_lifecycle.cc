@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "metadata/features.h"
 
 namespace moldau {
@@ -117,14 +118,12 @@ void BrokerLifecycle::on_failure(Instant now, ErrorCode error) {
   in_flight_ = again_ = false;
   if (error == ErrorCode::kStaleBrokerEpoch && (state_ == BrokerState::kStarting || listed_epoch_ < epoch_))
     registered_ = false;
-  Duration wait = kFirstRetry;
-  const Duration longest = std::max(options_.session_timeout, kFirstRetry);
+  const Backoff backoff{kFirstRetry, std::max(options_.session_timeout, kFirstRetry), 0};
   if (error == ErrorCode::kDuplicateBrokerRegistration)
     failures_ = 0;  // the old session may end at any moment
-  for (int i = 0; i < failures_ && wait < longest; ++i) wait *= 2;
-  ++failures_;
+  const Duration wait = backoff.delay(failures_++, now);
   send_at_.reset();
-  if (state_ != BrokerState::kShuttingDown) send_at_ = now + std::min(wait, longest);
+  if (state_ != BrokerState::kShuttingDown) send_at_ = now + wait;
 }
 
 bool BrokerLifecycle::may_give_up() const {

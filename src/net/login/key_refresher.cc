@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/backoff.h"
 
 namespace moldau::sasl {
 
@@ -32,12 +33,15 @@ void KeyRefresher::fetched(const Result<std::string>& document) {
   request_.reset();
   const Status used = document ? use_document(*document) : Status(std::unexpected(document.error()));
   if (used) {
-    backoff_ = Duration::zero();
+    failures_ = 0;
     file_invalid_since_.reset();
   } else {
     refresh_failed(used.error());
   }
-  Duration delay = used ? settings_.refresh : backoff_;
+  constexpr Duration kLeast = std::chrono::milliseconds(10);
+  const Backoff backoff{std::max(settings_.retry_backoff, kLeast),
+                        std::max(settings_.retry_backoff_max, kLeast)};
+  Duration delay = used ? settings_.refresh : backoff.delay(failures_++, runtime_.clock().now());
   if (reads_file()) delay = std::min(delay, kFileCheckInterval);
   timer_ = runtime_.control_lane().after(delay, [this] { fetch(); });
   release_waiting();
@@ -59,9 +63,6 @@ Status KeyRefresher::use_document(const std::string& document) {
 }
 
 void KeyRefresher::refresh_failed(const Error& error) {
-  backoff_ = std::max<Duration>(
-      std::min(std::max(backoff_ * 2, settings_.retry_backoff), settings_.retry_backoff_max),
-      std::chrono::milliseconds(10));
   const std::string url = settings_.key_set.url.text();
   runtime_.logger().limited(io::Level::kWarn, "net",
                             fmt::format("cannot refresh the OAUTHBEARER key set {}: {}", url, error.message));

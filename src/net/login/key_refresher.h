@@ -48,7 +48,7 @@ class KeyRefresher {
   const std::unique_ptr<UrlReader> reader_;
   std::shared_ptr<void> request_;
   io::Timer timer_;
-  Duration backoff_{};
+  int64_t failures_ = 0;
   std::optional<std::string> document_;  // the source of keys_
   std::optional<Instant> file_invalid_since_;
   std::optional<Instant> last_early_refresh_;

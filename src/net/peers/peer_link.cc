@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "protocol/codec.h"
 
 namespace moldau::net {
@@ -121,20 +122,12 @@ void PeerLink::expire() {
   deliver(std::move(failed));
 }
 
-Duration PeerLink::backoff() {
-  Duration typical = options_.reconnect_backoff;
-  for (int i = 1; i < std::min(failures_, 21) && typical < options_.reconnect_backoff_max; ++i) typical *= 2;
-  typical = std::min(typical, options_.reconnect_backoff_max);
-  const auto permille =
-      static_cast<int64_t>(800 + runtime_.random().below(401));  // so that nodes don't come all at once
-  return std::min(options_.reconnect_backoff_max, typical / 1000 * permille);
-}
-
 // Leaves the connection, or the attempt, and what waits for it.
 std::vector<PeerLink::Failed> PeerLink::disconnect(const Error& why) {
   ++attempt_;
   if (state_ != State::kClosed) state_ = State::kIdle;
-  next_attempt_ = now() + (++failures_, backoff());
+  next_attempt_ =
+      now() + Backoff{options_.reconnect_backoff, options_.reconnect_backoff_max}.delay(failures_++, now());
   std::vector<Failed> failed;
   for (auto* list : {&in_flight_, &queue_})
     for (Waiting& waiting : std::exchange(*list, {})) failed.push_back({std::move(waiting), why});

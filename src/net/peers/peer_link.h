@@ -57,7 +57,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::vector<Failed> disconnect(const Error& why);
   void lose(const std::string& why);
   void deliver(std::vector<Failed> failed);
-  Duration backoff();
 
   void connect();
   void opened(io::IoResult<std::shared_ptr<ClientConnection>> connection);
@@ -87,7 +86,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::deque<Waiting> queue_;      // not sent yet
   std::deque<Waiting> in_flight_;  // in the order of their answers
   int32_t next_correlation_id_ = 0;
-  int failures_ = 0;        // attempts and connections that ended since the last that was ready
+  int64_t failures_ = 0;    // attempts and connections that ended since the last that was ready
   Instant next_attempt_{};  // not before
   Instant setup_until_{};   // while it connects or negotiates
   io::Timer timer_;

@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/planted_bug.h"
 #include "metadata/replay/image_writer.h"
 
 namespace moldau {
 namespace {
 
-constexpr Duration kFirstSnapshotRetry = std::chrono::seconds(1);
-constexpr Duration kMaxRetry = std::chrono::minutes(5);
+constexpr Backoff kSnapshotBackoff{std::chrono::seconds(1), std::chrono::minutes(5)};
 
 Status write_snapshot(const ClusterImage& image, SnapshotWriter& writer) {
   Status status;
@@ -109,7 +109,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
       lifetime_.guard([this, writer](const Status& written) {
         making_ = false;
         if (!written) return retry_later(snapshot_name(writer->id()), written.error());
-        retry_after_ = {};
+        failures_ = 0;
         raft_.complete_snapshot(writer->info());
         consider();  // for what was committed meanwhile
       }));
@@ -118,8 +118,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
 void SnapshotMaker::retry_later(const std::string& name, const Error& error) {
   runtime_.logger().error("metadata", "cannot write snapshot " + name + ": " + error.message);
   failed_ = true;
-  retry_after_ = std::clamp(2 * retry_after_, kFirstSnapshotRetry, kMaxRetry);
-  retry_timer_ = lane_.after(retry_after_, [this] {
+  retry_timer_ = lane_.after(kSnapshotBackoff.delay(failures_++, lane_.clock().now()), [this] {
     retry_timer_.cancel();
     consider();
   });

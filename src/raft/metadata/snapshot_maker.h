@@ -48,7 +48,7 @@ class SnapshotMaker final : public RaftListener {
   Instant last_;
   bool making_ = false;
   bool failed_ = false;
-  Duration retry_after_{};
+  int failures_ = 0;
   io::Timer timer_;
   io::Timer retry_timer_;
   io::Lifetime lifetime_;

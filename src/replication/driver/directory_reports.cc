@@ -78,9 +78,9 @@ void DirectoryReports::send() {
 
 void DirectoryReports::repeat_later() {
   if (repeat_timer_) return;
-  repeat_timer_ = lane_.after(repeat_, [this] {
+  repeat_timer_ = lane_.after(kRepeat.delay(repeats_, lane_.clock().now()), [this] {
     repeat_timer_.cancel();
-    repeat_ = waiting_.empty() ? kFirstRepeat : std::min(repeat_ * 2, kLongestRetry);
+    repeats_ = waiting_.empty() ? 0 : repeats_ + 1;
     if (waiting_.empty()) return;
     for (const auto& [id, directory] : waiting_) due_.insert(id);
     send_soon();
@@ -123,8 +123,9 @@ void DirectoryReports::answered(const Result<ports::Kept<protocol::AssignReplica
     runtime_.logger().warn(kComponent, "AssignReplicasToDirs failed for " + std::to_string(refused) +
                                            " replicas and will be retried" +
                                            (answer ? "" : ": " + answer.error().message));
-  timer_ = lane_.after(failed ? retry_ : Duration(0), [this] { send(); });
-  retry_ = failed ? std::min(retry_ * 2, kLongestRetry) : kFirstRetry;
+  timer_ =
+      lane_.after(failed ? kRetry.delay(failures_, lane_.clock().now()) : Duration(0), [this] { send(); });
+  failures_ = failed ? failures_ + 1 : 0;
 }
 
 }  // namespace moldau

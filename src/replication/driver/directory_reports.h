@@ -11,6 +11,7 @@
 #include <memory>
 #include <set>
 
+#include "base/backoff.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/cluster_image.h"
@@ -21,9 +22,8 @@ namespace moldau {
 
 class DirectoryReports {
  public:
-  static constexpr Duration kFirstRetry = std::chrono::milliseconds(100);
-  static constexpr Duration kFirstRepeat = std::chrono::seconds(1);
-  static constexpr Duration kLongestRetry = std::chrono::seconds(10);
+  static constexpr Backoff kRetry{std::chrono::milliseconds(100), std::chrono::seconds(10)};
+  static constexpr Backoff kRepeat{std::chrono::seconds(1), std::chrono::seconds(10), 0};
   static constexpr size_t kMostInRequest = 2250;  // partitions; as Kafka's
 
   // `epoch`: of the broker, now.
@@ -56,8 +56,7 @@ class DirectoryReports {
   std::map<TopicPartition, Uuid> lost_;     // of those that wait: where they really lie
   io::Task lost_known_;
   std::vector<TopicPartition> in_flight_;
-  Duration retry_ = kFirstRetry;
-  Duration repeat_ = kFirstRepeat;
+  int failures_ = 0, repeats_ = 0;
   io::Timer timer_;
   io::Timer repeat_timer_;
   io::Lifetime lifetime_;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/quote.h"
 
 namespace moldau::delivery {
@@ -13,18 +14,18 @@ std::string ShareHost::describe(const SharePartitionKey& key) const {
 }
 
 void RetryPause::begin(io::Lane& lane, io::Task then) {
-  constexpr Duration kMin = std::chrono::milliseconds(100), kMax = std::chrono::seconds(2);
-  delay_ = std::clamp(2 * delay_, kMin, kMax);
-  timer_ = lane.after(delay_, [this, then = std::move(then)]() mutable {
-    io::Task task = std::move(then);
-    timer_.cancel();
-    task();
-  });
+  constexpr Backoff kBackoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
+  timer_ =
+      lane.after(kBackoff.delay(failures_++, lane.clock().now()), [this, then = std::move(then)]() mutable {
+        io::Task task = std::move(then);
+        timer_.cancel();
+        task();
+      });
 }
 
 void RetryPause::reset() {
   timer_.cancel();
-  delay_ = {};
+  failures_ = 0;
 }
 
 }  // namespace moldau::delivery

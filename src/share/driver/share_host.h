@@ -45,7 +45,7 @@ class RetryPause {
 
  private:
   io::Timer timer_;
-  Duration delay_{};
+  int failures_ = 0;
 };
 
 }  // namespace moldau::delivery

@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "base/backoff.h"
 #include "base/ids.h"
 #include "config/tier/tier_options.h"
 #include "io/runtime.h"
@@ -64,7 +65,7 @@ struct CatalogRetries {
 
   void failed(Instant now, std::string why) {
     count = std::min(count + 1, kLasting);
-    next = now + from_ms(std::min(10 << count, 1000));
+    next = now + Backoff{std::chrono::milliseconds(10), std::chrono::seconds(1), 0}.delay(count, now);
     cause = std::move(why);
   }
   bool is_lasting() const { return count == kLasting; }

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "base/backoff.h"
 #include "base/quote.h"
 #include "base/simulation_hooks.h"
 #include "metadata/topic_names.h"
@@ -18,8 +19,7 @@ namespace {
 
 // Longer than the default broker session, so that a call outlasts a coordinator's crash.
 constexpr Duration kStateCallTimeout = std::chrono::seconds(15);
-constexpr Duration kMinStateBackoff = std::chrono::milliseconds(10);
-constexpr Duration kMaxStateBackoff = std::chrono::milliseconds(500);
+constexpr Backoff kStateBackoff{std::chrono::milliseconds(10), std::chrono::milliseconds(500)};
 // With the largest windows, a message then has 50 MB.
 constexpr size_t kMaxCallsPerRequest = 250;
 
@@ -161,10 +161,10 @@ void StateChannel::on_result(Call call, ErrorCode error) {
            "only a response ends a call early");
     return std::exchange(call->done, nullptr)(std::move(call->result));
   }
-  const Duration backoff = call->backoff = std::clamp(2 * call->backoff, kMinStateBackoff, kMaxStateBackoff);
-  if (parts().lane.clock().now() + backoff < call->deadline) {
+  if (const auto delay =
+          kStateBackoff.delay_before(call->deadline, call->failures++, parts().lane.clock().now())) {
     ++counts_.client_retries;
-    return submit_after(backoff, std::move(call));
+    return submit_after(*delay, std::move(call));
   }
   ++counts_.client_timeouts;
   std::string message =

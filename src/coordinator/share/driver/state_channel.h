@@ -17,7 +17,7 @@ struct StateCall {
   ShareState given;
   ports::ShareStatePort::StateDone done;
   Instant deadline = {};
-  Duration backoff = {};
+  int failures = 0;
   Result<ShareState> result = {};  // of the last response
 };
 

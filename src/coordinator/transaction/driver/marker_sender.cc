@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "base/backoff.h"
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "protocol/messages/write_txn_markers.h"
@@ -15,8 +16,8 @@ using protocol::WriteTxnMarkersRequest;
 using protocol::WriteTxnMarkersResponse;
 
 constexpr size_t kMaxMarkersPerRequest = 10'000;
-constexpr int64_t kFirstMarkerBackoffMs = 10;
-constexpr int kMaxBackoffDoublings = 6;
+// Without jitter, the markers of a failed request share their next request.
+constexpr Backoff kMarkerBackoff{std::chrono::milliseconds(10), std::chrono::milliseconds(640), 0};
 constexpr int kFailuresBeforeWarning = 30;  // about 15 seconds: longer than a failover takes
 
 ports::Kept<WriteTxnMarkersRequest> markers_request(const std::vector<PendingMarker>& items) {
@@ -128,10 +129,8 @@ void MarkerSender::on_result(PendingMarker item, ErrorCode error) {
   }
   reached<"transaction marker retried">();
   ++counts_.marker_retries;
-  const Duration backoff = from_ms(kFirstMarkerBackoffMs << std::min(item.failures, kMaxBackoffDoublings));
-  item.failures = std::min(item.failures + 1, kFailuresBeforeWarning);
-  if (item.failures == kFailuresBeforeWarning) {
-    item.failures = kMaxBackoffDoublings;
+  const Duration backoff = kMarkerBackoff.delay(item.failures++, parts().lane.clock().now());
+  if (item.failures % kFailuresBeforeWarning == 0) {
     parts().logger.limited(
         io::Level::kWarn, "coordinator",
         fmt::format("cannot write the {} marker of producer {} to {}-{}: {}. The transaction stays open "

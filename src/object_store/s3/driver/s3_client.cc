@@ -3,6 +3,7 @@
 #include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/escape.h"
 #include "base/simulation_hooks.h"
 #include "object_store/s3/driver/s3_failure.h"
@@ -16,7 +17,8 @@ class S3Client::Attempts final : public Operation<http::Response> {
 
  private:
   static constexpr int kMaxAttempts = 4;
-  static constexpr uint64_t kBackoffMs = 100, kMinBytesPerMs = 16;
+  static constexpr Backoff kBackoff{std::chrono::milliseconds(50), std::chrono::seconds(20), 1};
+  static constexpr uint64_t kMinBytesPerMs = 16;
   static constexpr int64_t kStallMs = 20'000;
   static constexpr Duration kRetryTime = std::chrono::minutes(1), kMaxAttemptTime = std::chrono::hours(1);
   static constexpr size_t kMaxMessageBytes = 500, kMaxBodyBytes = 8 << 20, kMinSecretBytes = 6;
@@ -75,9 +77,7 @@ class S3Client::Attempts final : public Operation<http::Response> {
       return fail({failure.error.cause, describe(failure.error.message)});
     if (failure.error.cause == StoreError::Cause::kTimeout)
       client_->stall_ = stall_ = std::make_shared<std::string>(describe(failure.error.message));
-    const auto delay_ms =
-        static_cast<int64_t>(client_->parts_.runtime.random().below(kBackoffMs << attempts_));
-    backoff_ = client_->lane().after(from_ms(delay_ms), guard([this] { start(); }));
+    backoff_ = client_->lane().after(kBackoff.delay(attempts_, now()), guard([this] { start(); }));
   }
 
   // A server may quote the request's headers.

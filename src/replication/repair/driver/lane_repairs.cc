@@ -2,19 +2,20 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace moldau {
 namespace {
 
 constexpr int kMaxRepairsPerLane = 4;
-constexpr Duration kMinRepairBackoff = std::chrono::milliseconds(100);
-constexpr Duration kMaxRepairBackoff = std::chrono::seconds(10);
+constexpr Backoff kRepairBackoff{std::chrono::milliseconds(100), std::chrono::seconds(10)};
 
 }  // namespace
 
 void LaneRepairs::on_damage(const TopicPartition& id) {
   if (!leaders_) return;
   const auto [at, is_new] = jobs_.try_emplace(id);
-  at->second.backoff = kMinRepairBackoff;
+  at->second.failures = 0;
   if (is_new || at->second.retry) enqueue(id);
 }
 
@@ -49,8 +50,8 @@ void LaneRepairs::on_run_ended(const TopicPartition& id) {
   if (lane_.host()->damaged.contains(id)) {
     Job& job = jobs_.at(id);
     job.run.reset();
-    job.retry = lane_.lane().after(job.backoff, [this, id] { enqueue(id); });
-    job.backoff = std::min(job.backoff * 2, kMaxRepairBackoff);
+    job.retry = lane_.lane().after(kRepairBackoff.delay(job.failures++, lane_.lane().clock().now()),
+                                   [this, id] { enqueue(id); });
   } else {
     jobs_.erase(id);
   }

@@ -25,7 +25,7 @@ class LaneRepairs {
   struct Job {  // it is queued, runs, or waits for its timer
     std::unique_ptr<RepairRun> run;
     io::Timer retry;
-    Duration backoff{};
+    int failures = 0;
   };
 
   void enqueue(const TopicPartition& id);

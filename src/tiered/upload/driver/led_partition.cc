@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/simulation_hooks.h"
 #include "tiered/restore/driver/note_writer.h"
 #include "tiered/upload/upload_planner.h"
@@ -24,11 +25,8 @@ bool is_lasting_refusal(const ports::StoreError& error) {
 
 Duration LedPartition::backoff(int failures) const {
   const config::TierOptions& options = context_.options;
-  const double ms =
-      std::min(std::ldexp(static_cast<double>(to_ms(options.retry_backoff)), std::min(failures, 40)),
-               static_cast<double>(to_ms(options.max_retry_backoff)));
-  const double spread = static_cast<double>(context_.runtime.random().below(2001)) / 1000 - 1;
-  return from_seconds(ms * (1 + spread * options.retry_jitter) / 1000);
+  return Backoff{options.retry_backoff, options.max_retry_backoff, options.retry_jitter}.delay(
+      failures, context_.lane.clock().now());
 }
 
 bool LedPartition::try_begin(Activity& activity) {
