@@ -88,7 +88,6 @@ class TestImage {
   }
   std::shared_ptr<const ClusterImage> take() { return replay_.take().image; }
 
- private:
   template <class Record>
   TestImage& add(const Record& record, int16_t version) {
     RecordBuffer buffer;
@@ -98,6 +97,7 @@ class TestImage {
     return *this;
   }
 
+ private:
   ImageReplay replay_;
   int64_t offset_ = 0;
 };

@@ -74,8 +74,8 @@ template <class Request>
 using OnReply = std::move_only_function<void(Result<Replied<typename Request::Response>>)>;
 
 // Sends a message; an answer that can't be decoded is CORRUPT_MESSAGE.
-template <class Request>
-void ask(Peer& peer, Kept<Request> request, Duration timeout, OnReply<Request> done,
+template <class Request, class Link>
+void ask(Link& peer, Kept<Request> request, Duration timeout, OnReply<Request> done,
          protocol::VersionRange versions = Request::kVersions) {
   PeerRequest out{.key = Request::kApiKey, .versions = versions, .timeout = timeout};
   out.write = [request = std::move(request)](int16_t version, protocol::Encoder& to) {

@@ -25,6 +25,7 @@
 #include "metadata/cluster_image.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
+#include "net/brokers/broker_link.h"
 #include "ports/peer.h"
 
 namespace moldau {
@@ -139,9 +140,7 @@ class LeaderChannel {
   using LinkKey = std::pair<BrokerId, bool>;  // true: for quorum topics
 
   std::optional<io::Endpoint> endpoint_of(BrokerId id) const {
-    const BrokerRegistration* broker = image_->broker(id);
-    const RegisteredListener* at = broker && !broker->fenced ? broker->listener(p_.listener) : nullptr;
-    return at ? std::optional(io::Endpoint{at->host, at->port}) : std::nullopt;
+    return net::address_of(*image_, id, p_.listener);
   }
 
   Connection* connection_to(const ItemDestination& to) {

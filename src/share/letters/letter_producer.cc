@@ -54,17 +54,10 @@ void LetterProducer::create_topic(const std::string& topic, Done done) {
 
 void LetterProducer::produce(const std::string& topic, const LetterDestination& to, Buffer batch, Done done) {
   if (to.leader == parts_.self) return append_here(to.partition, std::move(batch), std::move(done));
-  const BrokerRegistration* broker = parts_.images.current(lane_).broker(to.leader);
-  const RegisteredListener* listener = broker ? broker->listener(parts_.listener) : nullptr;
-  if (!listener)
-    return done(fail(ErrorCode::kBrokerNotAvailable, fmt::format("its leader, broker {}, has no listener {}",
-                                                                 to.leader.value, parts_.listener)));
-  const io::Endpoint address{listener->host, listener->port};
-  auto& leader = leaders_[to.leader];
-  if (!leader)
-    leader = parts_.peers.open(
-        lane_, address, {.client_id = fmt::format("ShareGroupDLQManager-client-{}", parts_.self.value)});
-  if (leader->at() != address) leader->move_to(address);
+  const net::BrokerLink::Parts link{lane_, parts_.peers, [this] { return &parts_.images.current(lane_); },
+                                    parts_.listener,
+                                    fmt::format("ShareGroupDLQManager-client-{}", parts_.self.value)};
+  net::BrokerLink& leader = leaders_.try_emplace(to.leader, link, to.leader).first->second;
 
   ports::Kept<protocol::ProduceRequest> request;
   request.frame = std::move(batch);
@@ -75,7 +68,7 @@ void LetterProducer::produce(const std::string& topic, const LetterDestination& 
   data.topic_id = to.partition.topic_id;
   data.partition_data.push_back({to.partition.partition.value, protocol::Records(Bytes(request.frame))});
   ports::ask<protocol::ProduceRequest>(
-      *leader, std::move(request), kLetterResponseTimeout,
+      leader, std::move(request), kLetterResponseTimeout,
       [done = std::move(done)](const auto& reply) mutable { done(letter_status(reply)); });
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "io/runtime.h"
+#include "net/brokers/broker_link.h"
 #include "ports/controller.h"
 #include "ports/images.h"
 #include "ports/partitions.h"
@@ -40,7 +41,7 @@ class LetterProducer {
 
   const LetterParts& parts_;
   io::Lane& lane_;
-  std::map<BrokerId, std::unique_ptr<ports::Peer>> leaders_;
+  std::map<BrokerId, net::BrokerLink> leaders_;
 };
 
 }  // namespace moldau::share

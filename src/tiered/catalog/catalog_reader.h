@@ -44,7 +44,7 @@ class CatalogReader {
     CatalogRetries retries;
   };
   struct Source {
-    std::unique_ptr<ports::Peer> peer;
+    std::unique_ptr<net::BrokerLink> peer;
     bool busy = false;
   };
 

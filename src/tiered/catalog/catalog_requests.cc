@@ -102,7 +102,6 @@ void CatalogRequests::send(const ChannelKey& key, Group group) {
   channel.busy = true;
   auto& peer = peers_[{leader.id, key.second}];
   if (!peer) peer = topic_.connect(leader, key.second == Kind::kProduce ? "producer" : "consumer");
-  if (peer->at() != leader.address) peer->move_to(leader.address);
 
   const size_t max_bytes = internal_limit("tier: bytes of a metadata batch", size_t{64} << 10, 256);
   BatchBuilder batch({});
@@ -119,7 +118,7 @@ void CatalogRequests::send(const ChannelKey& key, Group group) {
   topic_.find_offset(*peer, key.first, ports::kLatest, std::move(done));
 }
 
-void CatalogRequests::produce(ports::Peer& peer, size_t shard, const std::string& batch,
+void CatalogRequests::produce(net::BrokerLink& peer, size_t shard, const std::string& batch,
                               std::move_only_function<void(Result<Offset>)> done) {
   ports::Kept<protocol::ProduceRequest> request;
   request.frame = Buffer::copy_of(as_bytes(batch));

@@ -47,7 +47,7 @@ class CatalogRequests {
   void pump();
   Error timeout_of(const std::optional<ChannelKey>& key) const;
   void send(const ChannelKey& key, Group group);
-  void produce(ports::Peer& peer, size_t shard, const std::string& batch,
+  void produce(net::BrokerLink& peer, size_t shard, const std::string& batch,
                std::move_only_function<void(Result<Offset>)> done);
   void on_response(const ChannelKey& key, const Group& group, const Result<Offset>& end);
 
@@ -57,7 +57,7 @@ class CatalogRequests {
   std::list<std::shared_ptr<Pending>> pending_;
   std::map<ChannelKey, Channel> channels_;
   // Two connections to a broker, because a Produce may wait for replicas.
-  std::map<std::pair<BrokerId, Kind>, std::unique_ptr<ports::Peer>> peers_;
+  std::map<std::pair<BrokerId, Kind>, std::unique_ptr<net::BrokerLink>> peers_;
   CatalogAlarm alarm_;
 };
 

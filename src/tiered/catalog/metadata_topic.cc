@@ -127,13 +127,16 @@ void MetadataTopic::on_created(const Status& status) {
   alarm_.at(retries_.next);
 }
 
-std::unique_ptr<ports::Peer> MetadataTopic::connect(const ShardLeader& leader, std::string_view role) const {
-  return parts_.peers.open(
-      parts_.runtime.tier_lane(), leader.address,
-      {.client_id = fmt::format("{}_client_{}_{}", kRemoteLogMetadataTopic, parts_.self.value, role)});
+std::unique_ptr<net::BrokerLink> MetadataTopic::connect(const ShardLeader& leader,
+                                                        std::string_view role) const {
+  return std::make_unique<net::BrokerLink>(
+      net::BrokerLink::Parts{
+          parts_.runtime.tier_lane(), parts_.peers, [this] { return image_.get(); }, parts_.listener,
+          fmt::format("{}_client_{}_{}", kRemoteLogMetadataTopic, parts_.self.value, role)},
+      leader.id);
 }
 
-void MetadataTopic::find_offset(ports::Peer& peer, size_t shard, int64_t timestamp,
+void MetadataTopic::find_offset(net::BrokerLink& peer, size_t shard, int64_t timestamp,
                                 std::move_only_function<void(Result<Offset>)> done) const {
   ports::Kept<protocol::ListOffsetsRequest> request;
   request.message.replica_id = -1;

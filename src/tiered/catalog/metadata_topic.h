@@ -7,6 +7,7 @@
 
 #include "io/lifetime.h"
 #include "metadata/cluster_image.h"
+#include "net/brokers/broker_link.h"
 #include "tiered/catalog/catalog_parts.h"
 
 namespace moldau::tiered {
@@ -31,9 +32,9 @@ class MetadataTopic {
   const std::vector<ShardLeader>& leaders() const { return leaders_; }
   std::optional<size_t> shard_of(const TopicPartition& partition) const;
 
-  std::unique_ptr<ports::Peer> connect(const ShardLeader& leader, std::string_view role) const;
+  std::unique_ptr<net::BrokerLink> connect(const ShardLeader& leader, std::string_view role) const;
   // Sends ListOffsets as a consumer.
-  void find_offset(ports::Peer& peer, size_t shard, int64_t timestamp,
+  void find_offset(net::BrokerLink& peer, size_t shard, int64_t timestamp,
                    std::move_only_function<void(Result<Offset>)> done) const;
   std::string error() const;  // empty if the topic is usable or not needed
 

@@ -12,17 +12,13 @@ HighWatermarkLookup::HighWatermarkLookup(const Parts& parts, std::shared_ptr<con
     : lane_(parts.lane), image_(std::move(image)), done_(std::move(done)) {
   ASSERT(lane_.inside(), "the lookup runs on its lane");
   finish_after(timeout);
+  const net::BrokerLink::Parts link{lane_, parts.peers, [this] { return image_.get(); }, parts.listener,
+                                    "group-lag-" + std::to_string(parts.self.value)};
   for (const auto& [leader, of_leader] : queries) {
-    if (leader == parts.self) {
+    if (leader == parts.self)
       query_self(parts, of_leader);
-      continue;
-    }
-    const BrokerRegistration* broker = image_->broker(leader);
-    const RegisteredListener* at = broker && !broker->fenced ? broker->listener(parts.listener) : nullptr;
-    if (!at) continue;
-    peers_.push_back(parts.peers.open(lane_, {at->host, at->port},
-                                      {.client_id = "group-lag-" + std::to_string(parts.self.value)}));
-    query_peer(*peers_.back(), of_leader, timeout);
+    else
+      query_peer(peers_.emplace_back(link, leader), of_leader, timeout);
   }
   finish_one();
 }
@@ -37,7 +33,7 @@ void HighWatermarkLookup::query_self(const Parts& parts, const std::vector<ports
       }));
 }
 
-void HighWatermarkLookup::query_peer(ports::Peer& peer, const std::vector<ports::OffsetQuery>& queries,
+void HighWatermarkLookup::query_peer(net::BrokerLink& peer, const std::vector<ports::OffsetQuery>& queries,
                                      Duration timeout) {
   ports::Kept<protocol::ListOffsetsRequest> request;
   request.message.replica_id = -1;  // a consumer gets the high watermark, a replica the log end offset

@@ -8,6 +8,7 @@
 #pragma once
 #include <absl/container/flat_hash_map.h>
 
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -15,6 +16,7 @@
 
 #include "io/lifetime.h"
 #include "metadata/cluster_image.h"
+#include "net/brokers/broker_link.h"
 #include "ports/partitions.h"
 #include "ports/peer.h"
 
@@ -40,7 +42,7 @@ class HighWatermarkLookup {
 
  private:
   void query_self(const Parts& parts, const std::vector<ports::OffsetQuery>& queries);
-  void query_peer(ports::Peer& peer, const std::vector<ports::OffsetQuery>& queries, Duration timeout);
+  void query_peer(net::BrokerLink& peer, const std::vector<ports::OffsetQuery>& queries, Duration timeout);
   void finish_one();
   void finish_after(Duration delay);
 
@@ -49,7 +51,7 @@ class HighWatermarkLookup {
   Done done_;
   HighWatermarks found_;
   size_t pending_ = 1;  // brokers, and the constructor
-  std::vector<std::unique_ptr<ports::Peer>> peers_;
+  std::list<net::BrokerLink> peers_;
   io::Timer timer_;
   io::Lifetime lifetime_;
 };

@@ -42,23 +42,14 @@ std::optional<std::vector<RepairSource>> RepairPeers::sources(const TopicPartiti
   return sources;
 }
 
-ports::Peer* RepairPeers::connection(BrokerId broker) {
-  const BrokerRegistration* registration = p_.images.current(lane_).broker(broker);
-  const RegisteredListener* listener = registration ? registration->listener(p_.listener) : nullptr;
-  if (!listener) return nullptr;
-  const io::Endpoint at{listener->host, listener->port};
-  std::unique_ptr<ports::Peer>& peer = connections_[broker];
-  if (!peer)
-    peer = p_.peers.open(lane_, at, {.client_id = "broker-" + std::to_string(p_.self.value) + "-repair"});
-  else if (peer->at() != at)
-    peer->move_to(at);
-  return peer.get();
+net::BrokerLink& RepairPeers::connection(BrokerId broker) {
+  const net::BrokerLink::Parts link{lane_, p_.peers, [this] { return &p_.images.current(lane_); },
+                                    p_.listener, "broker-" + std::to_string(p_.self.value) + "-repair"};
+  return connections_.try_emplace(broker, link, broker).first->second;
 }
 
 void RepairPeers::fetch(BrokerId broker, const Request& wanted,
                         std::move_only_function<void(Response)> done) {
-  ports::Peer* peer = connection(broker);
-  if (!peer) return done(failed_repair_fetch(ErrorCode::kBrokerNotAvailable));
   ports::Kept<protocol::FetchRequest> kept;
   protocol::FetchRequest& request = kept.message;
   request.repair = static_cast<int8_t>(wanted.kind);  // no replica id: it must never count as progress
@@ -71,7 +62,7 @@ void RepairPeers::fetch(BrokerId broker, const Request& wanted,
   partition.fetch_offset = wanted.offset.value;
   partition.partition_max_bytes = wanted.max_bytes;
   ports::ask<protocol::FetchRequest>(
-      *peer, std::move(kept), kRepairFetchTimeout,
+      connection(broker), std::move(kept), kRepairFetchTimeout,
       [done = std::move(done)](Result<ports::Replied<protocol::FetchResponse>>&& reply) mutable {
         if (!reply) return done(failed_repair_fetch(ErrorCode::kNetworkException));
         auto& topics = reply->message.responses;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "net/brokers/broker_link.h"
 #include "ports/images.h"
 #include "ports/partitions.h"
 #include "ports/peer.h"
@@ -37,17 +38,17 @@ class RepairPeers {
     protocol::FetchResponse::PartitionData data;  // its error_code also reports a failed request
     Buffer frame;
   };
-  // `done` may run at once. It does not run after this object is gone.
+  // `done` does not run after this object is gone.
   void fetch(BrokerId broker, const Request& wanted, std::move_only_function<void(Response)> done);
   // Sends a request that returns no records, if the broker understands it.
   void notify(BrokerId broker, const Request& request);
 
  private:
-  ports::Peer* connection(BrokerId broker);
+  net::BrokerLink& connection(BrokerId broker);
 
   io::Lane& lane_;
   Parts p_;
-  std::map<BrokerId, std::unique_ptr<ports::Peer>> connections_;
+  std::map<BrokerId, net::BrokerLink> connections_;
 };
 
 }  // namespace moldau
