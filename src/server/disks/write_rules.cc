@@ -16,7 +16,9 @@ io::WriteRule write_rule_of(std::string_view path) {
   const std::string_view topic = directory.substr(0, directory.rfind('-'));
   if (directory.ends_with("-future") || directory == "remote-log-index-cache")
     return {.use = io::SpaceUse::kNewData};
-  if (name.ends_with(kCleanedSuffix)) return {.use = io::SpaceUse::kCompaction};
+  // The metadata log is only copied for a repair, without which the node cannot start and free space.
+  if (name.ends_with(kCleanedSuffix))
+    return topic == kClusterMetadataTopic ? io::WriteRule{} : io::WriteRule{.use = io::SpaceUse::kCompaction};
   if (name.ends_with(kRemovedBatchesSuffix)) return {};
   if (name.ends_with(kDeletedSuffix))
     return {.urgency = Urgency::kRetention, .takes_spare = true};  // see SegmentRemoval

@@ -67,5 +67,10 @@ TEST(ReserveSizes, SuitSmallAndLargeDisks) {
   EXPECT_EQ(io::reserve_file_bytes(0, 1, 50 << 20), 0);
 }
 
+TEST_F(ReservedDisk, ARepairOfTheMetadataLogMayUseTheReserve) {
+  fill("/d/t-0/00000000000000000000.log.cleaned");
+  EXPECT_GT(fill("/d/__cluster_metadata-0/00000000000000000000.log.cleaned"), kReserve / 8);
+}
+
 }  // namespace
 }  // namespace moldau::server
