@@ -21,6 +21,7 @@ namespace moldau::api {
 struct ConnectedClient : ports::Client {
   std::string client_software;  // from ApiVersions v3+, "unknown" before
   std::string client_version;
+  int outdated_lookups = 0;  // see api/cluster/outdated_lookups.h
   // The connection has ended: what is under way is answered to nobody. Any lane may look.
   std::shared_ptr<std::atomic<bool>> gone = std::make_shared<std::atomic<bool>>(false);
   // Runs on the connection's lane after its last request was dispatched. Only that lane may set it.

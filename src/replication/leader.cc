@@ -228,6 +228,18 @@ void Leader::on_rest(BrokerId replica, Instant when) {
     follower->last_caught_up = std::max(follower->last_caught_up, when);
 }
 
+bool Leader::is_deserted(Instant since) const {
+  const bool others_may_be_eligible = pending_ || !has_min_isr();
+  const auto may_succeed = [&](const FollowerState& f) {
+    return in_isr(f.id) ||
+           (others_may_be_eligible && !lists(term_.offline, f.id) && !lists(term_.adding, f.id));
+  };
+  const auto has_fetched = [&](const FollowerState& f) {
+    return std::max(f.last_fetch, f.last_caught_up) > since;
+  };
+  return std::ranges::any_of(followers_, may_succeed) && std::ranges::none_of(followers_, has_fetched);
+}
+
 std::optional<IsrChange> Leader::shrink(Instant now) {
   if (pending_ || followers_.empty()) return std::nullopt;
   std::vector<BrokerId> stay;

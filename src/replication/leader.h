@@ -123,6 +123,8 @@ class Leader {
   FetchEffect on_fetch(const Fetch& fetch, Offset leader_end, Instant now);
   // This follower's fetch at `when` did not read the partition, because it had not changed.
   void on_rest(BrokerId replica, Instant when);
+  // Another replica could have been elected, and no follower has fetched after `since`.
+  bool is_deserted(Instant since) const;
   // Now and then (half of max_lag): who hasn't kept up leaves.
   std::optional<IsrChange> shrink(Instant now);
 

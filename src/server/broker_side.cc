@@ -286,6 +286,11 @@ void BrokerSide::build_lifecycle() {
   lifecycle.heartbeat_interval = from_ms(options_.integer("broker.heartbeat.interval.ms"));
   lifecycle.session_timeout = from_ms(options_.integer("broker.session.timeout.ms"));
   lifecycle.registration_timeout = from_ms(options_.integer("initial.broker.registration.timeout.ms"));
+  cut_off_ = std::make_unique<CutOffWatch>(CutOffWatch::Parts{
+      home_, runtime_.logger(), *partitions_, parts_.follower.images(), replication_->silent_leaders(),
+      options_.node_id, lifecycle.heartbeat_interval, from_ms(options_.integer("replica.fetch.wait.max.ms")),
+      [this] { parts_.disks.stalls().on_leaders_moved(); }});
+  if (!options_.boolean("broker.degradation.detection.enable")) cut_off_->stop();
   lifecycle_ = std::make_unique<BrokerLifecycleDriver>(runtime_, parts_.controller, parts_.follower,
                                                        std::move(lifecycle),
                                                        [this](BrokerState state) { on_state(state); });
@@ -301,7 +306,10 @@ void BrokerSide::build_lifecycle() {
     if (ready_) lifecycle_->heartbeat_soon();
   });
   await_clock_comparison(*partitions_);
-  lifecycle_->on_heartbeat([this](const auto& response) { compare_clocks(*partitions_, response); });
+  lifecycle_->on_heartbeat([this](const auto& response) {
+    compare_clocks(*partitions_, response);
+    cut_off_->on_heartbeat(response);
+  });
   drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
   reports_ = std::make_unique<DirectoryReports>(runtime_, parts_.controller, options_.node_id,
                                                 [this] { return lifecycle_->epoch(); });
@@ -320,7 +328,6 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const 
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
   if (controller && has_conflicts_version(controller->features)) {
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
-    heartbeat.has_old_metadata = heartbeat.stalled_ms > 0 && parts_.disks.stalls().serves_with_old_metadata();
     for (const auto& [leader, late] : replication_->silent_leaders().overdue(home_.clock().now()))
       heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
   }
@@ -490,6 +497,7 @@ void BrokerSide::stop_upkeep() {
   cleaner_->stop();
   replication_->stop();
   repairs_->stop();
+  cut_off_->stop();
 }
 
 void BrokerSide::close(std::function<void(const Status&)> done) {

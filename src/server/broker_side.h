@@ -21,6 +21,7 @@
 #include "raft/metadata/former_replicas.h"
 #include "raft/metadata/metadata_follower.h"
 #include "replication/driver/assignment.h"
+#include "replication/driver/cut_off_watch.h"
 #include "replication/driver/directory_reports.h"
 #include "replication/driver/log_dir_reader.h"
 #include "replication/logs/checkpoint_schedule.h"
@@ -80,6 +81,7 @@ class BrokerSide final : public ImageSubscriber {
   const DataDirectories& directories() const { return *directories_; }
   const ports::UnknownLogsPort& unknown_logs() const { return *strays_; }
   const Assignment& assignment() const { return *assignment_; }
+  const std::atomic<bool>& is_cut_off() const { return cut_off_->is_cut_off(); }
 
   void on_disk_checked(const io::DiskReserve& disk);
   BrokerDisks& disks() { return *disks_; }
@@ -120,6 +122,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<TierSide> tier_;
   std::unique_ptr<ReplicationSide> replication_;
+  std::unique_ptr<CutOffWatch> cut_off_;
   std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<SyncedTopics> synced_;
   std::unique_ptr<Assignment> assignment_;

@@ -370,6 +370,7 @@ void Node::Core::serve_controllers() {
   storage_service_->report_disks([this] { return disks_.online(); });
   storage_service_->report_stall([this] { return disks_.stalls().describe(); });
   if (broker_) {
+    services_->is_cut_off = &broker_->is_cut_off();
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
     storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });
   }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "api/access.h"
+#include "api/cluster/outdated_lookups.h"
 #include "api/cluster/partition_view.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
@@ -307,7 +308,7 @@ void create_behind(Services& services, const Call& call, const std::vector<std::
 
 void handle_metadata(Services& services, Call call) {
   auto request = call.decode<MetadataRequest>();
-  if (!request) return;
+  if (!request || send_away_if_cut_off(services, call)) return;
   if (!is_valid(*request, call.version())) return refuse(call, *request);
   Wanted asked = wanted(*request, call.version());
   const Manner manner(services, call, *request);

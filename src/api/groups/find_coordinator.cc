@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/access.h"
+#include "api/cluster/outdated_lookups.h"
 #include "api/services.h"
 #include "api/share_state/share_state.h"
 #include "api/waiting_call.h"
@@ -110,7 +111,7 @@ void answer(Services& services, Call& call, const KeyType* type, const std::vect
 
 void handle_find_coordinator(Services& services, Call call) {
   const auto request = call.decode<FindCoordinatorRequest>();
-  if (!request) return;
+  if (!request || send_away_if_cut_off(services, call)) return;
   const KeyType* type = std::ranges::find(kKeyTypes, request->key_type, &KeyType::id);
   if (type == std::end(kKeyTypes) || (type->id == kShareKeyType && call.version() < kFirstWithShareKeys))
     type = nullptr;

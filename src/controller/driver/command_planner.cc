@@ -13,6 +13,7 @@
 #include "controller/broker_planner.h"
 #include "controller/directory_planner.h"
 #include "controller/driver/mutation_quota.h"
+#include "controller/election/unfit_moves.h"
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
 #include "controller/producer_id_planner.h"
@@ -59,6 +60,8 @@ auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbea
   term.compare_clocks(request, plan->response);
   term.healer().note_disks(request);
   sessions.set_disks(id, request.disks);
+  if (const ControllerView view = term.view(); view.is_degraded(id))
+    plan->response.kept_leaderships = kept_leaderships(view, id, !view.degraded->find(id)->is_held);
   if (plan->more) {
     sessions.begin_leaving(id);
     return plan;

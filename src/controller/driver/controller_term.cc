@@ -182,7 +182,7 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
     warn(fmt::format("broker {} is {}", id.value,
                      verdict ? "degraded: " + verdict->cause : "no longer degraded"));
   // A verdict that is only held keeps the broker out, but takes nothing more from it.
-  if ((verdict && verdict->confirmed == at) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full))
+  if ((verdict && !verdict->is_held) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full))
     work_.review_unfit(id);
   if (damage_.add(replay_.image(), heartbeat)) work_.review_reassignments();
   if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();

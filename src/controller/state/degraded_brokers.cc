@@ -17,7 +17,6 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   if (broker.heard <= now - deadline) broker.steady_since = now;
   broker.heard = latest_heartbeat_ = now;
   broker.silent = heartbeat.silent_leaders;
-  broker.has_old_metadata = heartbeat.has_old_metadata;
   if (heartbeat.stalled_ms > 0) broker.stalled_at = now;
   if (broker.stalled_at < now - 2 * deadline) broker.stalled_at.reset();
 
@@ -33,6 +32,8 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
     broker.verdict = Verdict{std::move(cause), broker.verdict ? broker.verdict->since : now, now};
   else if (broker.verdict && now - broker.verdict->confirmed >= hold_)
     broker.verdict.reset();
+  else if (broker.verdict)
+    broker.verdict->is_held = true;
   return was_degraded != broker.verdict.has_value();
 }
 
@@ -69,11 +70,6 @@ bool DegradedBrokers::is_sound(BrokerId id, Instant since) const {
 bool DegradedBrokers::was_stalled(BrokerId id) const {
   const auto at = brokers_.find(id);
   return at != brokers_.end() && at->second.stalled_at.has_value();
-}
-
-bool DegradedBrokers::has_old_metadata(BrokerId id) const {
-  const auto at = brokers_.find(id);
-  return at != brokers_.end() && at->second.has_old_metadata;
 }
 
 }  // namespace moldau

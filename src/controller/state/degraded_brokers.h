@@ -22,6 +22,7 @@ class DegradedBrokers {
     std::string cause;
     Instant since;
     Instant confirmed;
+    bool is_held = false;  // its last heartbeat has found no evidence
   };
 
   explicit DegradedBrokers(Duration hold) : hold_(hold) {}
@@ -33,7 +34,6 @@ class DegradedBrokers {
   // It shows no sign of trouble, so it may take over from a degraded one. It must have been heard lately, and after `since`.
   bool is_sound(BrokerId id, Instant since = Instant::min()) const;
   bool was_stalled(BrokerId id) const;  // lately, however briefly
-  bool has_old_metadata(BrokerId id) const;
 
  private:
   struct Broker {
@@ -41,7 +41,6 @@ class DegradedBrokers {
     Instant heard = Instant::min();
     Instant steady_since = {};               // its heartbeats have had no gap
     std::optional<Instant> stalled_at = {};  // within twice the deadline
-    bool has_old_metadata = false;
     std::vector<protocol::BrokerHeartbeatRequest::SilentLeader> silent = {};
     std::optional<Verdict> verdict = {};
   };

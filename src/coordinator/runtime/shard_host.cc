@@ -111,6 +111,10 @@ Moment ShardHost::now() const {
   return {at, stamp, stamp - clock.expiry_ms(at, own)};
 }
 
+bool ShardHost::is_cut_off() const {
+  return partition_->role().is_cut_off();
+}
+
 ErrorCode ShardHost::append(const ShardWrite& write) {
   const auto max_bytes = static_cast<size_t>(partition_->options().rules.max_message_bytes);
   for (std::span rest(write.records); !rest.empty();) {

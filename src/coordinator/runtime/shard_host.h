@@ -78,6 +78,7 @@ class ShardHost final : private ShardOperation {
   };
 
   Moment now() const override;
+  bool is_cut_off() const override;
   ErrorCode append(const ShardWrite& write) override;
   void when_committed(std::move_only_function<void(ErrorCode)> done) override;
   void when_durable(std::move_only_function<void(ErrorCode)> done) override;

@@ -99,7 +99,6 @@ std::shared_ptr<DiskReserve> ReservingFileSystem::reserve_of(std::string_view pa
 }
 
 bool ReservingFileSystem::admits(std::string_view path, SpaceUse use) const {
-  if (use == SpaceUse::kNewData && refuses_new_data_) return false;
   return std::ranges::all_of(
       reserves_, [&](const auto& reserve) { return reserve->admits(use) || reserve_of(path) != reserve; });
 }

@@ -32,8 +32,6 @@ class ReservingFileSystem final : public FileSystem {
   const std::vector<std::shared_ptr<DiskReserve>>& reserves() const { return reserves_; }
   std::shared_ptr<DiskReserve> reserve_of(std::string_view path) const;  // null: outside the directories
   bool admits(std::string_view path, SpaceUse use) const;
-  // While it is set, no directory admits new data.
-  void refuse_new_data(bool refuses) { refuses_new_data_ = refuses; }
 
   IoResult<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;
   IoResult<DiskSpace> space(const std::string& path) override;
@@ -65,7 +63,6 @@ class ReservingFileSystem final : public FileSystem {
 
   FileSystem& inner_;
   Rules rules_;
-  std::atomic<bool> refuses_new_data_{false};
   std::shared_ptr<SpeculativeSpace> speculative_ = std::make_shared<SpeculativeSpace>();
   std::vector<std::shared_ptr<DiskReserve>> reserves_;
 };

@@ -134,6 +134,7 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
 std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const AppendCall& call) const {
   if (const ErrorCode error = role_.check_leader(kNoLeaderEpoch); error != ErrorCode::kNone)
     return ports::AppendOutcome{.error = error, .leader = role_.known_leader()};
+  if (role_.is_cut_off()) return ports::AppendOutcome{.error = ErrorCode::kNotLeaderOrFollower};
   if (call.acks == -1 && !call.policy.admits(*role_.leader())) {
     const int32_t quorum = std::max<int32_t>(owner_.options().quorum_required_acks, call.policy.copies);
     const bool by_quorum = quorum > owner_.options().min_insync_replicas;

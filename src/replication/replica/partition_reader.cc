@@ -25,6 +25,9 @@ ErrorCode PartitionReader::check_reader(const ports::FetchRequest& request,
   // A follower may only be behind. OFFSET_OUT_OF_RANGE would make the consumer reset its position; the leader decides that.
   if (!role_.leader() && (!request.any_replica || part.offset > log().log_end()))
     return ErrorCode::kNotLeaderOrFollower;
+  // Committed records stay right, but later ones may be elsewhere.
+  if (role_.is_cut_off() && !request.replica && part.offset >= readable_end(request))
+    return ErrorCode::kNotLeaderOrFollower;
   if (!request.replica || role_.leader()->knows(request.replica->id)) return ErrorCode::kNone;
   // It may have been added by metadata that hasn't come here yet: with its epoch it can't be told to look elsewhere.
   return part.current_leader_epoch == kNoLeaderEpoch ? ErrorCode::kNotLeaderOrFollower
@@ -113,6 +116,7 @@ bool PartitionReader::is_settled(const ports::FetchRequest& request, const ports
                                  const ports::FetchOutcome& outcome) const {
   if (outcome.error != ErrorCode::kNone || outcome.readable_end < outcome.log_start) return false;
   if (!request.replica) {
+    if (role_.is_cut_off()) return false;  // at the end, it is sent away
     // Which follower a consumer is sent to depends on the followers' progress.
     if (request.rack.empty() || !role_.leader()) return true;
     const auto own = host_.brokers->standing(host_.self);

@@ -25,6 +25,7 @@ void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
   leader_id_ = host_.self;
   epoch_ = std::max(epoch_, term.epoch);
   if (new_epoch) {
+    is_cut_off_ = false;
     log().assign_epoch(term.epoch, log().log_end());
     compaction_.begin_epoch(host_.self);
     defence_.on_lead(term.epoch, log().log_end());
@@ -52,6 +53,7 @@ void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
 
 void PartitionRole::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
   const bool new_epoch = epoch > epoch_;
+  if (new_epoch) is_cut_off_ = false;
   if (new_epoch || leader != leader_id_) compaction_.begin_epoch(leader);
   if (leader_)
     stop_leading();
@@ -72,6 +74,12 @@ void PartitionRole::stop_leading() {
 void PartitionRole::abandon_waits() {
   ack_waits_.abandon(known_leader());
   follower_deletions_.abandon();
+}
+
+void PartitionRole::set_cut_off(bool cut_off) {
+  if (std::exchange(is_cut_off_, cut_off) || !cut_off) return;
+  abandon_waits();
+  watches_.wake_consumers();
 }
 
 ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {

@@ -30,6 +30,9 @@ class PartitionRole {
     return defence_.may_be_old_copy(host_.claim_accepted) && compaction_.continuity().may_be_outdated();
   }
   bool accepts_records() const { return leader_ && !defence_.is_doubted(epoch_); }
+  // The role may be outdated, so clients are sent away. Followers may still fetch. A new leader epoch ends it.
+  bool is_cut_off() const { return is_cut_off_; }
+  void set_cut_off(bool cut_off);
 
   // ---- only for Partition, which changes its other parts in the same step
   bool leads_in(LeaderEpoch epoch) const { return leader_ && epoch == epoch_; }
@@ -74,6 +77,7 @@ class PartitionRole {
   PartitionDefence defence_;
   LeaderEpoch epoch_ = kNoLeaderEpoch;
   BrokerId leader_id_ = kNoBroker;
+  bool is_cut_off_ = false;
   std::optional<Leader> leader_;
   Offset high_watermark_{0};  // while not leading
   io::Timer review_timer_;

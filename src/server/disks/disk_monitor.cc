@@ -56,7 +56,7 @@ void DiskMonitor::start(const std::vector<std::string>& directories, const std::
       disks_.push_back({reserve, has_logs ? &runtime_.directory_pool(path) : &runtime_.metadata_pool(),
                         runtime_.clock().now() + kDiskProbeInterval});
   }
-  stalls_.start(metadata_directory);
+  stalls_.start();
   for (Watched& disk : disks_) check(disk);
 }
 

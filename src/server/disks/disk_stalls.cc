@@ -12,8 +12,7 @@ namespace {
 
 constexpr Duration kStallTick = std::chrono::seconds(1);
 constexpr Duration kUntilOthersKnow = std::chrono::milliseconds(200);  // of a change that this node has seen
-constexpr Duration kUntilReplaced =
-    std::chrono::seconds(3);  // the controller waits for the others' next heartbeats
+constexpr Duration kUntilAllHaveMoved = std::chrono::seconds(2);       // clients may have come back meanwhile
 
 }  // namespace
 
@@ -23,9 +22,8 @@ void DiskStalls::Wait::tick(bool waits, int64_t progress) {
   seen_progress = progress;
 }
 
-void DiskStalls::start(const std::string& metadata_directory) {
-  for (const auto& reserve : runtime_.files().reserves())
-    disks_.push_back({reserve, reserve->directory() == metadata_directory});
+void DiskStalls::start() {
+  for (const auto& reserve : runtime_.files().reserves()) disks_.push_back({reserve});
   if (const io::StallWatch* watch = runtime_.stall_watch()) lanes_.resize(watch->lanes());
   tick();
 }
@@ -39,27 +37,22 @@ void DiskStalls::tick() {
   for (Disk& disk : disks_) disk.wait.tick(disk.reserve->has_open_call(), disk.reserve->ended_syncs());
   const io::StallWatch* watch = runtime_.stall_watch();
   for (size_t i = 0; i < lanes_.size(); ++i) lanes_[i].tick(watch->is_stalled(i), watch->stalls(i));
-  // The controller may now replace this broker without its hearing of that. The other lanes must acknowledge nothing more.
-  const bool might_be_replaced = may_be_replaced_;
-  may_be_replaced_ = is_metadata_stalled() &&
-                     (may_be_replaced_ || (!serves_with_old_metadata() && longest() >= degraded_deadline()));
-  runtime_.files().refuse_new_data(may_be_replaced_);
-  if (may_be_replaced_ && !might_be_replaced) hang_up_after(kUntilReplaced);
   timer_ = runtime_.control_lane().after(kStallTick, [this] { tick(); });
   if (longest() != before && listener_) listener_();
 }
 
 void DiskStalls::on_leaders_moved() {
-  hang_up_after(kUntilOthersKnow);
+  hang_up_ = runtime_.control_lane().after(kUntilOthersKnow, [this] {
+    hang_up();
+    hang_up_ = runtime_.control_lane().after(kUntilAllHaveMoved, [this] { hang_up(); });
+  });
 }
 
-void DiskStalls::hang_up_after(Duration delay) {
-  hang_up_ = runtime_.control_lane().after(delay, [this] {
-    if (longest() < degraded_deadline() / 2 || !runtime_.stall_watch()) return;
-    runtime_.logger().warn(
-        "server", "closing all client connections, because their requests may wait for a stalled disk");
-    runtime_.stall_watch()->hang_up();
-  });
+void DiskStalls::hang_up() {
+  if (longest() < degraded_deadline() / 2 || !runtime_.stall_watch()) return;
+  runtime_.logger().warn(
+      "server", "closing all client connections, because their requests may wait for a stalled disk");
+  runtime_.stall_watch()->hang_up();
 }
 
 Duration DiskStalls::longest() const {
@@ -68,15 +61,6 @@ Duration DiskStalls::longest() const {
   for (const Wait& lane : lanes_)
     if (lane.was_waiting) longest = std::max(longest, lane.lasts + io::StallWatch::kStalledAfter);
   return longest;
-}
-
-bool DiskStalls::is_metadata_stalled() const {
-  return std::ranges::any_of(
-      disks_, [](const Disk& disk) { return disk.has_metadata && disk.wait.lasts > Duration(0); });
-}
-
-bool DiskStalls::serves_with_old_metadata() const {
-  return is_metadata_stalled() && !may_be_replaced_ && std::ranges::none_of(lanes_, &Wait::was_waiting);
 }
 
 std::string DiskStalls::describe() const {

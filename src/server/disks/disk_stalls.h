@@ -14,7 +14,7 @@ class DiskStalls {
  public:
   explicit DiskStalls(io::ReservingRuntime& runtime) : runtime_(runtime) {}
 
-  void start(const std::string& metadata_directory);
+  void start();
   void stop() {
     timer_.cancel();
     hang_up_.cancel();
@@ -27,8 +27,6 @@ class DiskStalls {
   void on_leaders_moved();
 
   Duration longest() const;
-  // The metadata log is stalled, but no lane is. The broker would go on leading without hearing of its successor.
-  bool serves_with_old_metadata() const;
   // For health, as in "the disk of /data has not responded for 12 s". Empty below the deadline.
   std::string describe() const;
 
@@ -42,18 +40,15 @@ class DiskStalls {
   };
   struct Disk {
     std::shared_ptr<io::DiskReserve> reserve;
-    bool has_metadata = false;
     Wait wait = {};
   };
   void tick();
-  void hang_up_after(Duration delay);
-  bool is_metadata_stalled() const;
+  void hang_up();
 
   io::ReservingRuntime& runtime_;
   std::vector<Disk> disks_;
   std::vector<Wait> lanes_;
   std::function<void()> listener_;
-  bool may_be_replaced_ = false;
   io::Timer timer_, hang_up_;
 };
 

@@ -196,7 +196,8 @@ void ShareLane::subscribe(PendingFetch& fetch, Member& member, const TopicPartit
   const ErrorCode error =
       log ? log->role().check_leader(kNoLeaderEpoch) : host_.partitions.error_of_missing(id);
   if (error != ErrorCode::kNone) return fetch.add_error(id, {error, {}});
-  if (!log->has_log()) return fetch.add_error(id, {ErrorCode::kNotLeaderOrFollower, {}});
+  if (!log->has_log() || log->role().is_cut_off())
+    return fetch.add_error(id, {ErrorCode::kNotLeaderOrFollower, {}});
 
   const std::string& name = fetch.request().member.group;
   Group& group = groups_.at(name);

@@ -139,6 +139,7 @@ void GroupCoordinator::park(std::string_view group, Command command, Plan plan) 
       from, shards_.place_of(from, group),
       [caller = std::move(command.context), request = std::move(command.request), plan](
           HostedGroups& groups, ShardOperation& operation, HostedGroups::Callback reply) {
+        if (operation.is_cut_off()) return reply(fail(ErrorCode::kNotCoordinator));
         (void)groups.perform(operation, plan(groups, client_of(caller), std::move(reply), operation.now()));
       },
       std::move(command.answer));
@@ -165,10 +166,12 @@ void GroupCoordinator::operate(std::string_view group, Command command, Plan pla
   // One type for all plans, so that the runtime's templates are compiled once.
   std::move_only_function<Result<ports::KeptAny>(HostedGroups&, ShardOperation&)> run =
       [caller = std::move(command.context), request = std::move(command.request),
-       transactional = command.writer.has_value(), plan](HostedGroups& groups, ShardOperation& operation) {
-        return perform_outcome(groups, operation,
-                               plan(groups, client_of(caller, transactional), operation.now()));
-      };
+       transactional = command.writer.has_value(),
+       plan](HostedGroups& groups, ShardOperation& operation) -> Result<ports::KeptAny> {
+    if (operation.is_cut_off()) return fail(ErrorCode::kNotCoordinator);
+    return perform_outcome(groups, operation,
+                           plan(groups, client_of(caller, transactional), operation.now()));
+  };
   if (!command.writer) return shards_.run(from, place, std::move(run), std::move(command.answer));
   shards_.run_in_transaction(from, place, std::move(*command.writer), std::move(run),
                              std::move(command.answer));
