@@ -19,6 +19,7 @@
 #include "cmd/version.h"
 #include "io/posix/posix_runtime.h"
 #include "io/posix/posix_sources.h"
+#include "server/disks/control_watch.h"
 #include "server/node.h"
 
 namespace moldau::cmd {
@@ -101,7 +102,9 @@ int run_start(const StartCommand& command) {
   posix.log_style = style;
   posix.listen_backlog = static_cast<int>(options->integer("socket.listen.backlog.size"));
   posix.control_lane = true;
-  posix.admin_lane = options->admin_listener.has_value();
+  const bool may_be_replaced = options->is_broker && !options->is_only_voter() &&
+                               options->boolean("broker.degradation.detection.enable");
+  posix.admin_lane = options->admin_listener || may_be_replaced;
   posix.tier_lane = options->is_broker && options->boolean("remote.log.storage.system.enable");
   // A node that is only a controller has no work for data lanes.
   posix.lanes = options->is_broker ? static_cast<int>(options->integer("moldau.lanes")) : 1;
@@ -119,9 +122,13 @@ int run_start(const StartCommand& command) {
     node->stop();
   };
   runtime = io::make_posix_runtime(std::move(posix));
+  server::ControlWatch control_watch(*runtime);
   server::NodeEvents events;
   events.on_running = [&] {
     was_running = true;
+    if (may_be_replaced)
+      control_watch.start(*node->inside().partitions,
+                          from_ms(node->options().integer("replica.fetch.wait.max.ms")));
     runtime->output().write(as_output(style, io::Level::kInfo, ready_banner(*node, style.json)));
     notify("READY=1");
   };

@@ -1,0 +1,46 @@
+#include "server/disks/control_watch.h"
+
+#include "io/stall_watch.h"
+#include "metadata/degraded_deadline.h"
+#include "replication/driver/cut_off_watch.h"
+
+namespace moldau::server {
+
+void ControlWatch::start(Partitions& partitions, Duration fetch_wait) {
+  partitions_ = &partitions;
+  fetch_wait_ = fetch_wait;
+  runtime_.admin_lane().post([this] { tick(); });
+}
+
+void ControlWatch::tick() {
+  constexpr Duration kTick = std::chrono::seconds(1);
+  const int unanswered = unanswered_ticks_++;
+  if (unanswered == 0) {
+    is_deserted_ = has_hung_up_ = false;
+    runtime_.control_lane().post([this] { unanswered_ticks_ = 0; });
+  } else if (asked_lanes_ == 0 && !is_deserted_) {
+    ask_data_lanes();
+  } else if (unanswered >= degraded_deadline() / kTick && !has_hung_up_) {
+    has_hung_up_ = true;
+    runtime_.logger().warn("server",
+                           "closing all client connections, because the control lane is blocked. Check the "
+                           "disk of the metadata log");
+    runtime_.stall_watch()->hang_up();
+  }
+  timer_ = runtime_.admin_lane().after(kTick, [this] { tick(); });
+}
+
+void ControlWatch::ask_data_lanes() {
+  asked_lanes_ = partitions_->lanes();
+  for (size_t i = 0; i < partitions_->lanes(); ++i) {
+    PartitionLane& lane = partitions_->lane(i);
+    lane.lane().post([this, &lane] {
+      lane.for_each([this](const std::shared_ptr<Partition>& partition) {
+        if (is_deserted(*partition, fetch_wait_)) is_deserted_ = true;
+      });
+      --asked_lanes_;
+    });
+  }
+}
+
+}  // namespace moldau::server
