@@ -330,6 +330,8 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const 
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
     for (const auto& [leader, late] : replication_->silent_leaders().overdue(home_.clock().now()))
       heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
+    for (const BrokerId leader : replication_->silent_leaders().reached(home_.clock().now()))
+      heartbeat.reached_leaders.push_back(leader.value);
   }
   // In doubt it is sent, because without a comparison the broker trusts its own clock.
   if (!controller || has_conflicts_version(controller->features))

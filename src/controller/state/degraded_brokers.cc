@@ -4,9 +4,15 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "metadata/degraded_deadline.h"
 
 namespace moldau {
+namespace {
+
+constexpr Duration kRelapseTime = std::chrono::minutes(15);  // also the longest hold
+
+}  // namespace
 
 bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now) {
   const BrokerId id(heartbeat.broker_id);
@@ -17,24 +23,65 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   if (broker.heard <= now - deadline) broker.steady_since = now;
   broker.heard = latest_heartbeat_ = now;
   broker.silent = heartbeat.silent_leaders;
+  broker.reached = heartbeat.reached_leaders;
   if (heartbeat.stalled_ms > 0) broker.stalled_at = now;
   if (broker.stalled_at < now - 2 * deadline) broker.stalled_at.reset();
 
   std::string cause;
   if (heartbeat.stalled_ms >= to_ms(deadline)) {
     cause = fmt::format("its disk has not responded for {} s", heartbeat.stalled_ms / 1000);
-  } else if (now - broker.steady_since >=
-             deadline) {  // otherwise the witnesses speak of a pause that is over
-    if (const auto witnesses = witnesses_against(id, now); witnesses.size() >= 2)
-      cause = fmt::format("brokers {} cannot fetch from it", fmt::join(witnesses, ", "));
+  } else if (was_degraded || latest_verdict_ <= now - 2 * deadline) {
+    cause = broken_link(id, now);
   }
-  if (!cause.empty())
+  if (!cause.empty() && !was_degraded) {
+    latest_verdict_ = now;
+    broker.relapses = broker.recovered > now - kRelapseTime ? broker.relapses + 1 : 0;
+  }
+  if (!cause.empty()) {
     broker.verdict = Verdict{std::move(cause), broker.verdict ? broker.verdict->since : now, now};
-  else if (broker.verdict && now - broker.verdict->confirmed >= hold_)
-    broker.verdict.reset();
-  else if (broker.verdict)
+  } else if (broker.verdict) {
     broker.verdict->is_held = true;
+    if (now - broker.verdict->confirmed < Backoff{hold_, kRelapseTime, 0}.delay(broker.relapses, now))
+      return false;
+    broker.verdict.reset();
+    broker.recovered = now;
+  }
   return was_degraded != broker.verdict.has_value();
+}
+
+std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
+  const Duration deadline = degraded_deadline();
+  // Otherwise the reports speak of a crash, or of a pause that is over.
+  const auto is_steady = [&](const Broker& b) {
+    return b.heard > now - deadline / 2 && b.steady_since <= now - deadline;
+  };
+  const Broker& broker = brokers_.at(id);
+  if (!is_steady(broker)) return {};
+  const auto witnesses = witnesses_against(id, now);
+  if (witnesses.size() >= 2)
+    return fmt::format("brokers {} cannot fetch from it", fmt::join(witnesses, ", "));
+  if (!witnesses.empty() && !is_reached(id, now) && is_reached(BrokerId(witnesses.front()), now))
+    return fmt::format("broker {} cannot fetch from it", witnesses.front());
+  for (const auto& silent : broker.silent) {
+    const auto at = brokers_.find(BrokerId(silent.broker_id));
+    if (silent.silent_ms < to_ms(deadline) || at == brokers_.end()) continue;
+    const Broker& leader = at->second;
+    const bool has_more_trouble =
+        leader.verdict || leader.stalled_at || leader.silent.size() > broker.silent.size();
+    if (is_steady(leader) && !has_more_trouble && is_reached(at->first, now) &&
+        witnesses_against(at->first, now).size() < 2)
+      return fmt::format("it cannot fetch from broker {}, although others can", silent.broker_id);
+  }
+  return {};
+}
+
+bool DegradedBrokers::is_reached(BrokerId id, Instant now) const {
+  return std::ranges::any_of(brokers_, [&](const auto& entry) {
+    const Broker& other = entry.second;
+    return other.heard > now - degraded_deadline() / 2 && std::ranges::count(other.reached, id.value) > 0 &&
+           std::ranges::count(other.silent, id.value,
+                              &protocol::BrokerHeartbeatRequest::SilentLeader::broker_id) == 0;
+  });
 }
 
 std::vector<int32_t> DegradedBrokers::witnesses_against(BrokerId id, Instant now) const {

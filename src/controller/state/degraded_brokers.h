@@ -2,8 +2,11 @@
 // It begins anew with each term, and a broker's verdict changes only with its own heartbeats.
 //
 // Invariants
-//   TwoWitnesses  a broker counts as unreachable only on the word of two that have no other trouble
-//   Held          a verdict outlasts its last evidence by the hold time
+//   TwoWitnesses  a broker counts as unreachable only on the word of two that have no other trouble, or of one that is reached
+//                 itself while nobody reaches the broker
+//   OneEnd        of a broken link, one end is degraded
+//   OneAtATime    witnesses degrade no broker within twice the deadline of another verdict
+//   Held          a verdict outlasts its last evidence by the hold time, which doubles with each relapse
 #pragma once
 #include <map>
 #include <optional>
@@ -42,12 +45,19 @@ class DegradedBrokers {
     Instant steady_since = {};               // its heartbeats have had no gap
     std::optional<Instant> stalled_at = {};  // within twice the deadline
     std::vector<protocol::BrokerHeartbeatRequest::SilentLeader> silent = {};
+    std::vector<int32_t> reached = {};
     std::optional<Verdict> verdict = {};
+    Instant recovered = Instant::min();
+    int relapses = 0;
   };
   std::vector<int32_t> witnesses_against(BrokerId id, Instant now) const;
+  bool is_reached(BrokerId id, Instant now) const;
+  std::string broken_link(BrokerId id,
+                          Instant now) const;  // empty: there is none that it should give way for
 
   Duration hold_;
   Instant latest_heartbeat_;
+  Instant latest_verdict_ = Instant::min();
   std::map<BrokerId, Broker> brokers_;
 };
 

@@ -69,5 +69,45 @@ TEST_F(DegradedBrokersTest, APauseThatIsOverDegradesNobody) {
   EXPECT_FALSE(is_degraded(1));
 }
 
+TEST_F(DegradedBrokersTest, OneEndOfABrokenLinkGivesWay) {
+  beats[1].silent_leaders = {{2, 9000}};
+  beats[2].silent_leaders = {{1, 9000}};
+  run_for(60s);
+  EXPECT_FALSE(is_degraded(1) || is_degraded(2)) << "neither is known to be reachable";
+  beats[3].reached_leaders = {1, 2};
+  run_for(60s);
+  EXPECT_NE(is_degraded(1), is_degraded(2));
+}
+
+TEST_F(DegradedBrokersTest, AnOnlyFollowerCountsIfItIsReached) {
+  beats[2].silent_leaders = {{1, 9000}};
+  beats[1].reached_leaders = {2};
+  run_for(10s);
+  EXPECT_TRUE(is_degraded(1) && brokers.is_sound(BrokerId(2)));
+}
+
+TEST_F(DegradedBrokersTest, WitnessesDegradeOneBrokerAtATime) {
+  beats[1].silent_leaders = {{3, 9000}};
+  beats[2].silent_leaders = {{4, 9000}};
+  beats[3].reached_leaders = {4};
+  beats[4].reached_leaders = {3};
+  run_for(15s);
+  EXPECT_NE(is_degraded(1), is_degraded(2));
+  run_for(1s);
+  EXPECT_TRUE(is_degraded(1) && is_degraded(2));
+}
+
+TEST_F(DegradedBrokersTest, EachRelapseDoublesTheHold) {
+  for (const Duration hold : {20s, 40s, 80s}) {
+    beats[1].stalled_ms = 5000;
+    run_for(1s);
+    beats[1].stalled_ms = 0;
+    run_for(hold - 1s);
+    EXPECT_TRUE(is_degraded(1));
+    run_for(1s);
+    EXPECT_FALSE(is_degraded(1));
+  }
+}
+
 }  // namespace
 }  // namespace moldau

@@ -84,7 +84,7 @@ ReplicaFetcher::ReplicaFetcher(io::Lane& lane, io::Logger& logger, Partitions& p
       leader_id_(leader),
       name_(std::move(name)),
       options_(options) {
-  if (options_.silent_leaders) options_.silent_leaders->watch(leader, due_);
+  if (options_.silent_leaders) options_.silent_leaders->watch(leader, responses_);
 }
 
 // ---- which partitions
@@ -121,7 +121,7 @@ void ReplicaFetcher::move_to(const io::Endpoint& at) {
 
 void ReplicaFetcher::stop() {
   stopped_ = true;
-  *due_ = SilentLeaders::kNothingDue;
+  responses_->due = SilentLeaders::kNothingDue;
   partitions_.clear();
   watched_.clear();
   leader_.reset();
@@ -218,7 +218,7 @@ void ReplicaFetcher::hold_back() {
 }
 
 void ReplicaFetcher::round() {
-  if (!asking_ && session_.empty()) *due_ = SilentLeaders::kNothingDue;
+  if (!asking_ && session_.empty()) responses_->due = SilentLeaders::kNothingDue;
   if (stopped_ || asking_ || appending_ > 0 || pause_ || session_.empty()) return;
   hold_back();
   const ReplicaFetchSession::Request wanted = session_.next();
@@ -226,7 +226,7 @@ void ReplicaFetcher::round() {
   asking_ = true;
   // Large responses take their time while all partitions catch up.
   if (!connected_ || watched_.size() < partitions_.size())
-    *due_ = std::min(due_->load(), lane_.clock().now() + from_ms(options_.max_wait_ms));
+    responses_->due = std::min(responses_->due.load(), lane_.clock().now() + from_ms(options_.max_wait_ms));
   ports::ask<FetchRequest>(
       *leader_, request(wanted), options_.timeout,
       [weak = weak_from_this()](Result<Response> response) {
@@ -286,7 +286,7 @@ void ReplicaFetcher::on_response(Result<Response> response) {
     return;
   }
   failing_ = false;
-  *due_ = SilentLeaders::kNothingDue;
+  responses_->due = SilentLeaders::kNothingDue;
   const FetchResponse& message = response->message;
   size_t count = 0;
   for (const auto& topic : message.responses) count += topic.partitions.size();
@@ -300,6 +300,7 @@ void ReplicaFetcher::on_response(Result<Response> response) {
   std::vector<std::shared_ptr<Batch>> batches;  // ordered by lane
   batches.reserve(std::min(count, all_.lanes()));
   const Instant now = lane_.clock().now();
+  responses_->latest = now;
   for (const auto& topic : message.responses)
     for (const auto& data : topic.partitions)
       take({topic.topic_id, PartitionId(data.partition_index)}, data, *response, now, batches);

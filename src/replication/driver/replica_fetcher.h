@@ -125,7 +125,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   // Partitions whose place in the session may change without a response: they back off, or are behind and may be throttled.
   std::set<TopicPartition> watched_;
   ReplicaFetchSession session_;
-  std::shared_ptr<SilentLeaders::Due> due_ = std::make_shared<SilentLeaders::Due>(SilentLeaders::kNothingDue);
+  std::shared_ptr<SilentLeaders::Responses> responses_ = std::make_shared<SilentLeaders::Responses>();
   bool asking_ = false;   // a request is under way
   size_t appending_ = 0;  // batches of its answer that aren't in the logs yet
   bool waking_ = false;
