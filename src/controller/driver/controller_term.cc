@@ -181,6 +181,7 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
   if (changed)
     warn(fmt::format("broker {} is {}", id.value,
                      verdict ? "degraded: " + verdict->cause : "no longer degraded"));
+  if (changed) healer().wake();
   // A verdict that is only held keeps the broker out, but takes nothing more from it.
   if ((verdict && !verdict->is_held) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full))
     work_.review_unfit(id);

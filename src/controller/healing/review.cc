@@ -32,6 +32,10 @@ void review_replacement(Pass& pass, const TopicPartition& which, const Move& mov
   if (replaces_lost && p.isr.contains(from))
     return pass.revert(which, place, "the lost broker is in sync again");
   if (target.down) return;
+  if (pass.view.is_degraded(to) &&
+      pass.deadlines.has_passed(pass.view.degraded->find(to)->since + pass.settings.settle_time()) &&
+      !pass.view.degraded->find(to)->is_held)
+    return pass.revert(which, place, "that broker is degraded");
   if (pass.survey.space(to.value) >= (replaces_lost ? Space::kFull : Space::kFilling) ||
       !pass.view.image.broker(to)->has_online_dir(p.directory_of(to))) {
     pass.revert(which, place, "its disk is too full or has failed");

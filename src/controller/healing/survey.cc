@@ -45,8 +45,9 @@ Survey::Survey(const ControllerView& view, const Settings& settings, const Journ
     broker.epoch = registration.epoch.value;
     broker.down = registration.fenced;
     broker.cordoned = is_cordoned(view.image, registration);
-    broker.accepts = registration.is_active() && !broker.cordoned && !view.sessions.is_leaving(id) &&
-                     !view.sessions.is_shutting_down(id) && !settings.excluded_brokers.contains(id.value);
+    broker.accepts = registration.is_active() && !broker.cordoned && !view.is_degraded(id) &&
+                     !view.sessions.is_leaving(id) && !view.sessions.is_shutting_down(id) &&
+                     !settings.excluded_brokers.contains(id.value);
     broker.disks = view.sessions.disks_of(id);
     for (const Disk& disk : broker.disks) {
       for (const auto& replica : disk.largest) {
