@@ -61,14 +61,16 @@ std::optional<Instant> BrokerSessions::next_expiry() const {
   return by_contact_.begin()->first + timeout_ + Duration(1);
 }
 
-bool BrokerSessions::has_lost_all(const ClusterImage& image, BrokerId self, Instant now) const {
-  int lost = 0;
+bool BrokerSessions::has_lost_half(const ClusterImage& image, BrokerId self, Instant now) const {
+  int lost = 0, heard_lately = 0;
   for (const auto& [heard, id] : by_contact_) {
     if (id == self) continue;
-    if (now - heard < timeout_ / 2) return false;
-    lost += image.is_active(id) && !brokers_.at(id).inherited ? 1 : 0;
+    if (now - heard < timeout_ / 2)
+      ++heard_lately;
+    else if (image.is_active(id) && !brokers_.at(id).inherited)
+      ++lost;
   }
-  return lost >= 2;
+  return lost >= std::max(2, heard_lately);
 }
 
 Offset BrokerSessions::lowest_active_offset(const ClusterImage& image,

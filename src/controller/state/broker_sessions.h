@@ -40,8 +40,8 @@ class BrokerSessions {
   };
   std::optional<Expired> take_expired(Instant now);
   std::optional<Instant> next_expiry() const;
-  // Several active brokers besides `self` have sessions, and all have fallen silent in this term, for at least half a session.
-  bool has_lost_all(const ClusterImage& image, BrokerId self, Instant now) const;
+  // At least two active brokers besides `self`, and half of all, have fallen silent in this term, for half a session.
+  bool has_lost_half(const ClusterImage& image, BrokerId self, Instant now) const;
 
   // How far the broker has the metadata, by its heartbeats.
   void heard_offset(BrokerId id, Offset offset) { brokers_[id].offset = offset; }
