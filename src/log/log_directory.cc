@@ -99,7 +99,8 @@ LogDirectory::LogDirectory(io::FileSystem& files, io::Logger& logger, const Opti
       logger_(logger),
       root_(options.root),
       metadata_topic_(options.metadata_topic),
-      log_dirs_(options.log_dirs) {}
+      log_dirs_(options.log_dirs),
+      some_are_stalled_(options.some_are_stalled) {}
 
 Error LogDirectory::error_of(const std::string& doing, const io::IoError& error) const {
   return {ErrorCode::kKafkaStorageError, root_ + ": cannot " + doing + ": " + error.message,
@@ -242,7 +243,7 @@ io::IoStatus LogDirectory::list() {
     return files_.exists(log_dir + "/" + std::string(kJournalFile)).value_or(true);
   };
   if ((!clean_shutdown_ && !found_.empty()) || std::ranges::any_of(entries, is_journal) ||
-      std::ranges::any_of(log_dirs_, has_journal)) {
+      some_are_stalled_ || std::ranges::any_of(log_dirs_, has_journal)) {
     TRY_ASSIGN(journal_, replay_journal(files_, logger_, root_, log_dirs_));
   }
   // A killed process may have renamed a directory without the sync. If its files were removed first, a power loss could bring

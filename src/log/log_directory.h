@@ -61,6 +61,7 @@ class LogDirectory {
     std::string root;
     std::string metadata_topic = "__cluster_metadata";  // its directory belongs to Raft: not listed
     std::vector<std::string> log_dirs = {};             // whose journals may have records of the logs here
+    bool some_are_stalled = false;  // then they are only touched for a log that needs their journal
   };
   // Creates the root if need be, locks it, reads meta.properties, the clean-shutdown marker and the
   // checkpoints, lists the partitions and replays the journal. What is in meta.properties isn't judged: the node compares its directories.
@@ -129,6 +130,7 @@ class LogDirectory {
   std::string root_;
   std::string metadata_topic_;
   std::vector<std::string> log_dirs_;
+  bool some_are_stalled_;
   std::unique_ptr<io::FileLock> lock_;
   std::optional<MetaProperties> meta_properties_;
   std::string meta_properties_problem_;

@@ -29,6 +29,7 @@
 #include "server/client_side.h"
 #include "server/cluster_id_discovery.h"
 #include "server/controller_side.h"
+#include "server/disks/start_probe.h"
 #include "server/disks/write_rules.h"
 #include "server/make_services.h"
 #include "server/node_configs.h"
@@ -40,6 +41,7 @@ namespace moldau::server {
 namespace {
 
 constexpr std::string_view kStartLimit = "server.max.startup.time.ms";
+constexpr std::string_view kDetectionKey = "broker.degradation.detection.enable";
 constexpr Duration kProbeTimeout = std::chrono::seconds(5);
 
 std::vector<std::string> directories_with_reserve(const NodeOptions& options) {
@@ -104,6 +106,7 @@ class Node::Core : public ImageSubscriber,
   void add_early_metrics();
   void add_metrics();
   void on_controller_handshake(const protocol::ApiVersionsResponse& response);
+  void limit_stop();
   void shut_down();
   void close_clients();
   void close_logs();
@@ -112,6 +115,8 @@ class Node::Core : public ImageSubscriber,
   io::Runtime& process_runtime_;  // for connections, which a dropped task may close after the node is gone
   io::ReservingRuntime runtime_;
   DiskMonitor disks_{runtime_};
+  StartProbe start_probe_{process_runtime_};
+  std::set<std::string> stalled_at_start_;
   io::Lane& home_;
   const NodeOptions options_;
   const size_t open_files_;
@@ -161,14 +166,23 @@ void Node::Core::start() {
   if (options_.is_broker) broker_peers_.emplace(process_runtime_, security_.to_brokers(), options_.version);
   if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
   add_early_metrics();
-  admin_.listen([this](const Status& bound) { bound ? check() : fail(bound.error()); });
+  admin_.listen([this](const Status& bound) {
+    if (!bound) return fail(bound.error());
+    if (!stopping_) limit_start();
+    if (!options_.boolean(kDetectionKey)) return check();
+    start_probe_.run(options_.log_dirs, options_.metadata_log_dir, [this] { check(); });
+  });
 }
 
 void Node::Core::check() {
-  if (!stopping_) limit_start();
+  stalled_at_start_ = start_probe_.unanswered();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(
-      home_, [this] { return check_storage(runtime_.files(), options_, &stored_config_, &stored_replicas_); },
+      home_,
+      [this] {
+        return check_storage(runtime_.files(), options_, &stored_config_, &stored_replicas_,
+                             stalled_at_start_);
+      },
       [self = shared_from_this()](const Status& checked) {
         // The controller listeners serve before a quorum has confirmed any metadata.
         self->security_.reconfigure_tls(self->stored_config_, true);
@@ -196,7 +210,8 @@ void Node::Core::open() {
   for (const RegisteredListener& at : controller_listeners(options_, clients_.bound()))
     own.push_back({at.name, at.host, at.port});
   runtime_.metadata_pool().call(
-      home_, [this, own] { return open_storage(runtime_, options_, own, &*controller_peers_); },
+      home_,
+      [this, own] { return open_storage(runtime_, options_, own, &*controller_peers_, stalled_at_start_); },
       [self = shared_from_this()](Result<Storage> opened) { self->on_storage(std::move(opened)); });
 }
 
@@ -444,8 +459,17 @@ void Node::Core::stop() {
   shut_down();
 }
 
+// The next start recovers what was not closed.
+void Node::Core::limit_stop() {
+  disks_.stalls().set_listener([this, earliest = home_.clock().now() + kStalledDiskPatience] {
+    if (disks_.stalls().longest() >= kStalledDiskPatience && home_.clock().now() >= earliest)
+      fail({ErrorCode::kKafkaStorageError, "the stop is not clean: " + disks_.stalls().describe()});
+  });
+}
+
 void Node::Core::shut_down() {
-  disks_.stop();
+  disks_.end_events();
+  if (options_.boolean(kDetectionKey)) limit_stop();
   removed_batches_.clear();
   if (broker_) broker_->stop_upkeep();
   // Nobody reaches this node any more once its connections are closed, and the logs take their time to close: without another
@@ -471,6 +495,11 @@ void Node::Core::close_logs() {
   const auto close_metadata = [this](const Status& closed) {
     storage_->raft->stop([this, closed] {
       const auto self = shared_from_this();  // the listener may destroy the node
+      disks_.stop();
+      // The process could not end its thread.
+      if (!start_probe_.unanswered().empty())
+        return fail({ErrorCode::kKafkaStorageError,
+                     "the disk of " + *start_probe_.unanswered().begin() + " still does not respond"});
       if (events_.on_stopped) events_.on_stopped(closed);
     });
   };

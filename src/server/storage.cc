@@ -201,7 +201,7 @@ IdentityOptions configured_identity(const NodeOptions& options) {
 }
 
 Status check_storage(io::FileSystem& files, const NodeOptions& options, config::Properties* own_config,
-                     StoredMetadata::Replicas* own_replicas) {
+                     StoredMetadata::Replicas* own_replicas, const std::set<std::string>& stalled) {
   auto metadata =
       read_stored_metadata(files, options.metadata_log_dir, options.is_broker ? options.node_id : kNoBroker);
   if (metadata && own_replicas) *own_replicas = std::move(metadata->replicas);
@@ -209,7 +209,8 @@ Status check_storage(io::FileSystem& files, const NodeOptions& options, config::
   // First, because the node may still start after UNSUPPORTED_VERSION.
   if (!config::is_tiering_enabled(options.given))
     for (const std::string& root : options.log_dirs)
-      TRY(check_no_tiered_logs(files, root, metadata ? metadata->tiered_topics : std::nullopt));
+      if (!stalled.contains(root))
+        TRY(check_no_tiered_logs(files, root, metadata ? metadata->tiered_topics : std::nullopt));
   const auto properties = load_meta_properties(files, options.metadata_log_dir, configured_identity(options));
   if (!properties || !*properties) return {};  // new, or damaged: open_storage decides
   TRY_ASSIGN(const StoredMetadata stored, std::move(metadata));
@@ -221,12 +222,17 @@ Status check_storage(io::FileSystem& files, const NodeOptions& options, config::
 }
 
 Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
-                             std::vector<VoterEndpoint> own_endpoints, ports::PeersPort* peers) {
+                             std::vector<VoterEndpoint> own_endpoints, ports::PeersPort* peers,
+                             const std::set<std::string>& stalled) {
   Storage storage;
   std::vector<std::string> roots, offline;
   for (const std::string& root : options.log_dirs) {
     auto directory =
-        LogDirectory::open(runtime.files(), runtime.logger(), {.root = root, .log_dirs = options.log_dirs});
+        stalled.contains(root)
+            ? fail(ErrorCode::kKafkaStorageError, "its disk does not respond")
+            : LogDirectory::open(
+                  runtime.files(), runtime.logger(),
+                  {.root = root, .log_dirs = options.log_dirs, .some_are_stalled = !stalled.empty()});
     if (directory) {
       storage.directories.push_back(std::move(*directory));
       roots.push_back(root);
@@ -237,7 +243,7 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
     if (last || root == options.metadata_log_dir || error.code != ErrorCode::kKafkaStorageError)
       return std::unexpected(std::move(error));
     runtime.logger().error("log", root + " is offline until the next start: " + error.message);
-    offline.push_back(root);
+    if (!stalled.contains(root)) offline.push_back(root);
   }
   TRY(check_logs(storage.directories));
   const bool is_voter = options.is_controller && std::ranges::find(options.voters, options.node_id,

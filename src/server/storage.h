@@ -1,6 +1,7 @@
 // What a node opens before it can do anything: its directories, its identity, its metadata log.
 #pragma once
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "io/runtime.h"
@@ -36,16 +37,17 @@ IdentityOptions configured_identity(const NodeOptions& options);
 // Without a store, also refuses a log with records in tiered storage. `own_config` gets the node's dynamic configuration as its log has it.
 Status check_storage(io::FileSystem& files, const NodeOptions& options,
                      config::Properties* own_config = nullptr,
-                     StoredMetadata::Replicas* own_replicas = nullptr);
+                     StoredMetadata::Replicas* own_replicas = nullptr,
+                     const std::set<std::string>& stalled = {});
 
 // The controllers in the configuration, without this node where it is recognisable.
 std::vector<io::Endpoint> other_controllers(const NodeOptions& options);
 
 // Blocking. Locks the directories, formats new ones, recovers the metadata log. A directory that can't be opened is left out,
 // with a line in the log (KIP-112), unless it is the metadata log's or the last. A refusal names the directory and the way out.
-// `own_endpoints`: where this node's controller listeners are reached.
+// `own_endpoints`: where this node's controller listeners are reached. The `stalled` directories are left out untouched.
 Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
-                             std::vector<VoterEndpoint> own_endpoints = {},
-                             ports::PeersPort* peers = nullptr);
+                             std::vector<VoterEndpoint> own_endpoints = {}, ports::PeersPort* peers = nullptr,
+                             const std::set<std::string>& stalled = {});
 
 }  // namespace moldau::server

@@ -8,6 +8,7 @@
 #include "base/metrics/size_text.h"
 #include "log/log.h"
 #include "log/state/checkpoint_files.h"
+#include "server/disks/start_probe.h"
 
 namespace moldau::server {
 namespace {
@@ -53,8 +54,7 @@ void DiskMonitor::start(const std::vector<std::string>& directories, const std::
     const std::string& path = reserve->directory();
     const bool has_logs = std::ranges::find(directories, path) != directories.end();
     if (has_logs || path == metadata_directory)
-      disks_.push_back({reserve, has_logs ? &runtime_.directory_pool(path) : &runtime_.metadata_pool(),
-                        runtime_.clock().now() + kDiskProbeInterval});
+      disks_.push_back({reserve, &probe_pool(runtime_, path), runtime_.clock().now() + kDiskProbeInterval});
   }
   stalls_.start();
   for (Watched& disk : disks_) check(disk);

@@ -1,5 +1,5 @@
 // DiskMonitor: checks each directory of a node once a second. It measures the free space, keeps the reserve file at its size, and
-// notices a directory that has failed. Each check runs in the directory's own pool. Owner: the control lane.
+// notices a directory that has failed. Owner: the control lane.
 #pragma once
 #include <functional>
 #include <memory>
@@ -28,6 +28,10 @@ class DiskMonitor {
   // `directories`: those that the node has locked.
   void start(const std::vector<std::string>& directories, const std::string& metadata_directory,
              Events events);
+  // Only the stalls are still watched.
+  void end_events() {
+    events_ = {[](const io::DiskReserve&) {}, [](const std::string&, const Error&) {}};
+  }
   void stop() {
     lifetime_.end();
     stalls_.stop();
