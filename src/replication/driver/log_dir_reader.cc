@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "metadata/degraded_deadline.h"
+
 namespace moldau {
 
 struct LogDirReader::Reading {
@@ -12,6 +14,23 @@ struct LogDirReader::Reading {
   std::vector<ports::LogDir> dirs;
   size_t left = 0;
   std::map<TopicPartition, ReplicaMoves::Future> futures{};
+  bool has_all_lanes = false;
+  io::Timer deadline{};
+
+  // A stalled disk leaves its space unknown. A stalled lane may have partitions in any directory.
+  void finish() {
+    deadline.cancel();
+    if (!done) return;
+    std::vector<ports::LogDir> result = dirs;
+    for (ports::LogDir& dir : result) {
+      if (has_all_lanes || dir.error != ErrorCode::kNone) continue;
+      dir.error = ErrorCode::kRequestTimedOut;
+      dir.partitions.clear();
+    }
+    from.run([respond = std::exchange(done, {}), result = std::move(result)]() mutable {
+      respond(std::move(result));
+    });
+  }
 };
 
 void LogDirReader::describe(io::Lane& from, std::function<void(std::vector<ports::LogDir>)> done) {
@@ -28,6 +47,7 @@ void LogDirReader::gather(const std::shared_ptr<Reading>& reading) {
     dir.directory_id = p_.directories.id(*root).value_or(Uuid());
   }
   for (const auto& future : p_.assignment.moves().futures()) reading->futures[future.id] = future;
+  reading->deadline = p_.lane.after(degraded_deadline(), [&waiting = *reading] { waiting.finish(); });
   reading->left = p_.partitions.lanes();
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionLane& lane = p_.partitions.lane(i);
@@ -101,9 +121,9 @@ void LogDirReader::measure(const std::shared_ptr<Reading>& reading) {
     std::ranges::sort(dir.partitions, {},
                       [](const ports::LogDirPartition& p) { return std::tie(p.topic, p.partition); });
   const auto finish_one = [reading] {
-    if (--reading->left == 0)
-      reading->from.run([reading] { std::exchange(reading->done, {})(std::move(reading->dirs)); });
+    if (--reading->left == 0) reading->finish();
   };
+  reading->has_all_lanes = true;
   reading->left = 1;
   for (size_t i = 0; i < p_.dirs.size(); ++i) {
     ports::LogDir& dir = reading->dirs[i];
