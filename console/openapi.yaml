@@ -1219,6 +1219,7 @@ components:
           properties:
             count: {type: integer}
             last: {type: array, items: {type: string}}
+        demoted_brokers: {type: array, items: {type: integer}}
         degraded_brokers:
           type: array
           items:

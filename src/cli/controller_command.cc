@@ -173,6 +173,8 @@ void print_status(Session& session, const json::Value& status) {
     d.fields.push_back({"degraded", "broker " + text_of(broker, "broker") + ", for " +
                                         duration_text(json::find(&broker, "for_ms")) + ": " +
                                         text_of(broker, "cause")});
+  for (const json::Value& broker : json::elements(json::find(&status, "demoted_brokers")))
+    d.fields.push_back({"demoted", "broker " + text_of(&broker)});
   d.tables = {counts_table(status, "partitions"), counts_table(status, "replicas")};
   Table running{"operations", {"operation", "of", "step", "progress", "runs", "left", "waits_for"}, {}};
   for (const json::Value& o : json::elements(json::find(&status, "operations")))

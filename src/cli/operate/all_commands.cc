@@ -4,6 +4,7 @@
 
 #include "cli/commands.h"
 #include "cli/operate/decommission.h"
+#include "cli/operate/demotion.h"
 #include "cli/operate/elect_action.h"
 #include "cli/operate/health_actions.h"
 #include "cli/operate/quorum_actions.h"
@@ -66,6 +67,13 @@ void add_decommission(CommandLine& line) {
 
 void add_broker_actions(CommandLine& line) {
   add_safe_to_stop(line);
+  auto broker = std::make_shared<int32_t>(0);
+  add_node_id(line.add("demote", "move all leaderships off a broker, which keeps its replicas in sync",
+                       [broker](Session& s) { return demote_broker(s, *broker); }),
+              *broker, "the broker's id");
+  add_node_id(line.add("promote", "let a demoted broker lead again",
+                       [broker](Session& s) { return promote_broker(s, *broker); }),
+              *broker, "the broker's id");
   add_decommission(line);
 }
 
@@ -118,7 +126,7 @@ std::vector<ClientCommand> list_commands() {
     if (command.add_actions == add_topic_actions) command.add_actions = add_topic_actions_with_trim;
   }
   commands.push_back(
-      {"broker", "check that a node is safe to stop, or decommission a broker", add_broker_actions});
+      {"broker", "check that a node is safe to stop; demote or decommission a broker", add_broker_actions});
   commands.push_back({"elect", "elect preferred or unclean partition leaders", add_elect_actions});
   commands.push_back(
       {"quorum", "describe the controller quorum, and add or remove voters", add_quorum_actions});

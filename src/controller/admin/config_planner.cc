@@ -4,7 +4,7 @@
 #include <set>
 
 #include "config/alteration.h"
-#include "config/auto_heal.h"
+#include "config/cluster_keys.h"
 #include "config/resolution.h"
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
@@ -117,7 +117,7 @@ class Resource {
     TRY(check_sizes());
     TRY(validate_configs(view_, which_, after_));
     TRY(check_quorum_acks());
-    TRY(check_auto_heal());
+    TRY(check_cluster_keys());
     if (changes(kQuorumAcksOptIn)) TRY(validate_quorum_opt_in(view_, which_, after_));
     const auto changes_min_isr = [this](const Change& c) {
       return c.first == kMinIsr || (c.first == kQuorumRequiredAcks && lowers_min_isr(c.second));
@@ -181,14 +181,14 @@ class Resource {
     return validate_quorum_acks(after_, view_.image, INT16_MAX);
   }
 
-  Status check_auto_heal() const {
+  Status check_cluster_keys() const {
     for (const auto& [key, value] : changes_) {
-      if (which_.type != ConfigType::kBroker || !value || !key.starts_with(kAutoHealPrefix)) continue;
+      if (which_.type != ConfigType::kBroker || !value || !is_cluster_key(key)) continue;
       if (!which_.name.empty())
         return invalid_config(key + " can't be set for one broker. Set it as the cluster's default.");
       // A broker of another release forwards the value unchecked.
       if (const config::Key* known = config::find_broker_key(key)) TRY(config::validate(*known, *value));
-      if (key != kAutoHealExcludedBrokers) continue;
+      if (key != kAutoHealExcludedBrokers && key != kDemotedBrokers) continue;
       for (const std::string_view id : config::split_list(*value))
         if (config::parse_integer(id).value_or(-1) < 0)
           return invalid_config(key + " must be a list of broker ids, as in 4,5.");

@@ -7,6 +7,7 @@
 #include "controller/activation.h"
 #include "controller/broker_planner.h"
 #include "controller/election/unclean_notice.h"
+#include "controller/state/demoted_brokers.h"
 #include "controller/state/plan_batches.h"
 
 namespace moldau {
@@ -183,7 +184,8 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
                      verdict ? "degraded: " + verdict->cause : "no longer degraded"));
   if (changed) healer().wake();
   // A verdict that is only held keeps the broker out, but takes nothing more from it.
-  if ((verdict && !verdict->is_held) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full))
+  if ((verdict && !verdict->is_held) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full) ||
+      (is_demoted(replay_.image(), id) && derived_.index().led_by(id) > 0))
     work_.review_unfit(id);
   if (damage_.add(replay_.image(), heartbeat)) work_.review_reassignments();
   if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();

@@ -13,6 +13,7 @@
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
 #include "controller/reassignment_planner.h"
+#include "controller/state/demoted_brokers.h"
 
 namespace moldau {
 namespace {
@@ -90,8 +91,9 @@ void PeriodicWork::move_from_unfit() {
   for (const BrokerId broker : std::exchange(unfit_, {})) {
     const bool is_degraded = term_.view().is_degraded(broker);
     const OwnPlan pass = plan_unfit_moves(term_.view(), broker, elections_per_pass());
+    const char* const otherwise = is_demoted(term_.view().image, broker) ? " is demoted" : " has a full disk";
     const std::string why =
-        "broker " + std::to_string(broker.value) + (is_degraded ? " is degraded" : " has a full disk");
+        "broker " + std::to_string(broker.value) + (is_degraded ? " is degraded" : otherwise);
     if (term_.apply_own(pass, {is_degraded ? Operation::kIsrChange : Operation::kPreferredElection, broker},
                         why) &&
         pass.more)

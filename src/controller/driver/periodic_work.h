@@ -31,7 +31,7 @@ class PeriodicWork {
   void review_reassignments();
   // Moves leaderships away from damaged replicas, in tasks of their own.
   void review_damaged_leaders();
-  void review_unfit(BrokerId broker);  // it is degraded, or has a full disk
+  void review_unfit(BrokerId broker);  // it is degraded or demoted, or has a full disk
 
  private:
   void elect_from_log_ends();

@@ -4,6 +4,7 @@
 
 #include "controller/configs/topic_configs.h"
 #include "controller/damage/damage_reports.h"
+#include "controller/state/demoted_brokers.h"
 #include "metadata/healing_version.h"
 #include "metadata/topic_names.h"
 
@@ -61,14 +62,26 @@ bool is_too_full_to_follow(const ControllerView& view, const TopicImage& topic,
          is_fuller_than_isr(view, topic, partition, replica);
 }
 
-}  // namespace
-
-bool is_unfit(const ControllerView& view, const TopicImage& topic, PartitionId index,
-              const PartitionRegistration& partition, BrokerId replica) {
+bool is_less_healthy(const ControllerView& view, const TopicImage& topic, PartitionId index,
+                     const PartitionRegistration& partition, BrokerId replica) {
   const bool has_trouble = view.is_degraded(replica) || (view.degraded && replica != partition.leader &&
                                                          view.degraded->was_stalled(replica));
   return (has_trouble && count_sound(view, {topic.id, index}, partition, replica) > 0) ||
          is_fuller_than_isr(view, topic, partition, replica);
+}
+
+}  // namespace
+
+bool is_unfit(const ControllerView& view, const TopicImage& topic, PartitionId index,
+              const PartitionRegistration& partition, BrokerId replica) {
+  const auto can_take_over = [&](int32_t number) {
+    const BrokerId id(number);
+    return !is_demoted(view.image, id) && view.image.is_active(id) &&
+           !is_less_healthy(view, topic, index, partition, id) &&
+           !(view.damage && view.damage->is_damaged({topic.id, index}, id));
+  };
+  return is_less_healthy(view, topic, index, partition, replica) ||
+         (is_demoted(view.image, replica) && std::ranges::any_of(partition.isr.raw(), can_take_over));
 }
 
 bool is_left_out(const ControllerView& view, const TopicImage& topic, PartitionId index,

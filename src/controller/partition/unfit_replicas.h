@@ -1,4 +1,4 @@
-// Replicas on a full disk or a degraded broker, and whether their partition can do without them. Pure.
+// Replicas on a full disk or on a degraded or demoted broker, and whether their partition can do without them. Pure.
 //
 // Invariants
 //   OnlyForTheHealthier  a replica gives way only to in-sync replicas without such trouble, and leaves the ISR only if those are

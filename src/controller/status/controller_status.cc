@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/partition/replica_states.h"
+#include "controller/state/demoted_brokers.h"
 
 namespace moldau {
 namespace {
@@ -52,6 +53,7 @@ ControllerStatus observe(const ControllerView& view, RunningOperations& operatio
     if (!broker.fenced && broker.in_controlled_shutdown) status.leaving.push_back(leaving_broker(view, id));
     if (const auto* verdict = view.degraded && !broker.fenced ? view.degraded->find(id) : nullptr)
       status.degraded.push_back({id, verdict->cause, now - verdict->since});
+    if (is_demoted(view.image, id)) status.demoted.push_back(id);
   });
   for (const auto& [cause, pass] : operations.passes())
     status.passes.push_back({cause, pass, now - pass.since, most_records(view, cause)});

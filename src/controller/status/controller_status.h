@@ -82,6 +82,7 @@ struct ControllerStatus {
   int64_t with_placeholders = 0;             // all
   std::vector<LeavingBroker> leaving;
   std::vector<Degraded> degraded;
+  std::vector<BrokerId> demoted;
   std::vector<Pass> passes;
   std::vector<Deletion> deletions;
   std::vector<Removals> removals;

@@ -321,6 +321,9 @@ std::string status_json(const ControllerStatus& status, const ClusterImage& imag
     degraded.push_back(
         json::Object{{"broker", broker.id.value}, {"cause", broker.cause}, {"for_ms", to_ms(broker.lasts)}});
   out["degraded_brokers"] = std::move(degraded);
+  json::Array demoted;
+  for (const BrokerId id : status.demoted) demoted.push_back(id.value);
+  out["demoted_brokers"] = std::move(demoted);
   return json::serialize(std::move(out)) + "\n";
 }
 

@@ -8,8 +8,8 @@
 
 #include "base/ascii.h"
 #include "base/assert.h"
-#include "config/auto_heal.h"
 #include "config/broker_rules.h"
+#include "config/cluster_keys.h"
 #include "config/keys.h"
 #include "config/providers.h"
 #include "config/resolution.h"
@@ -94,7 +94,7 @@ Status check_selector(std::string_view name, const std::string& value) {
 }
 
 Status check_value(NodeOptions& options, const std::string& name, const std::string& value) {
-  if (name.starts_with(kAutoHealPrefix))
+  if (is_cluster_key(name))
     return invalid_config(
         fmt::format("{0} can't be set for one node, because all controllers must agree on it. Set it as the "
                     "cluster's dynamic default: kafka-configs --alter --entity-type brokers --entity-default "

@@ -44,6 +44,8 @@ STEPS = [
     ("controller status", "", 0, "active brokers"),
     ("controller partition", "orders 0", 0, "OnlinePartition"),
     ("broker safe-to-stop", "1", 1, "needs 1 of 1 voters"),
+    ("broker demote", "1 --timeout 2", 1, "still leads"),
+    ("broker promote", "1", 0, "promoted"),
     ("broker decommission", "1 --dry-run", 1, "only 0 can be used"),
     ("elect preferred", "orders", 0, "no partition needs an election"),
     ("elect unclean", "orders", 0, "no partition needs an election"),
