@@ -147,6 +147,13 @@ groups:
         annotations:
           summary: "No replica of {{ $labels.topic }}-{{ $labels.partition }} has offsets {{ $labels.offsets }} intact. See `moldau storage damage`."
 
+      - alert: MoldauBrokerDegraded
+        expr: max by (job) (moldau_degraded_brokers) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A broker has a hung disk or a broken link. `moldau controller status` names it and the cause."
+
       - alert: MoldauRepairStalled
         expr: max without (state) (moldau_damaged_offsets{state!="no_intact_copy"}) > 0
         for: 5m

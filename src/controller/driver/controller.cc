@@ -8,6 +8,7 @@
 #include "controller/driver/controller_term.h"
 #include "controller/driver/crash_watch.h"
 #include "controller/election_planner.h"
+#include "controller/state/demoted_brokers.h"
 #include "metadata/bootstrap_records.h"
 #include "protocol/api_info.h"
 #include "protocol/messages/add_raft_voter.h"
@@ -163,7 +164,13 @@ std::optional<ControllerStatus> Controller::status() const {
 
 metrics::ControllerSample Controller::sample() const {
   if (!term_) return {};
-  return {term_->vacancies(), term_->log_end_elections(), term_->healer().status()};
+  metrics::ControllerSample sample{term_->vacancies(), term_->log_end_elections(), term_->healer().status()};
+  const ControllerView view = term_->view();
+  view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+    sample.degraded_brokers += !broker.fenced && view.is_degraded(id);
+    sample.demoted_brokers += is_demoted(view.image, id);
+  });
+  return sample;
 }
 
 std::optional<PartitionHistory> Controller::history(std::string_view topic, PartitionId partition) const {

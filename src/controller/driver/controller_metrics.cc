@@ -99,6 +99,9 @@ void add_controller_metrics(Registry& registry, std::function<ControllerSample()
       if (!scrape.image) return;
       write_cluster(out, scrape);
       write_vacancies(out, own.vacancies);
+      out.gauge("moldau_degraded_brokers", "brokers that send heartbeats but cannot work",
+                own.degraded_brokers);
+      out.gauge("moldau_demoted_brokers", "brokers that an operator keeps from leading", own.demoted_brokers);
       write_healing(out, own.healing);
       if (!scrape.has_stalled_lane) write_log_end_elections(out, scrape, own.elections);
     };

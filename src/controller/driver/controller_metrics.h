@@ -11,6 +11,7 @@ struct ControllerSample {
   Vacancies::Counts vacancies;
   ElectionCounts elections;
   HealingStatus healing;
+  int64_t degraded_brokers = 0, demoted_brokers = 0;
 };
 
 // `sample` is called once the node runs.

@@ -74,6 +74,7 @@ tests:
   - name: a disk fails
     interval: 1m
     input_series:
+      - {series: 'moldau_degraded_brokers{job="c",instance="a"}', values: 0 1x5}
       - {series: 'moldau_lane_stalled{job="c",instance="b",lane="1"}', values: 0 1x5}
       - {series: 'kafka_log_logmanager_offlinelogdirectorycount{job="c",instance="a"}', values: 0 0 1x5}
       - {series: 'kafka_server_replicamanager_offlinereplicacount{job="c",instance="a"}', values: 0 0 7x5}
@@ -83,6 +84,7 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="MoldauLogDirectoryOffline",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauBrokerDegraded",job="c"}', value: 1}
           - {labels: '{alertname="MoldauLaneStalled",job="c",instance="b"}', value: 1}
           - {labels: '{alertname="MoldauReplicasOffline",job="c",instance="a"}', value: 1}
 

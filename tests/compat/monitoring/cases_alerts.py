@@ -136,7 +136,7 @@ def alerts_fire_for_a_stalled_disk(context):
     recorder = Recorder(context, broker)
     with Connection(broker.port) as connection, disk.stalled():
         connection.send("Produce", 9, bodies.produce("t", batch([b"x"])))
-        recorder.expect("MoldauLaneStalled")
+        recorder.expect("MoldauLaneStalled", "MoldauBrokerDegraded")
 
 
 @outage_case
