@@ -237,6 +237,19 @@ void SimNetwork::begin(int host, uint64_t incarnation) {
   }
 }
 
+void SimNetwork::hang_up(int host) {
+  const auto& ports = hosts_[static_cast<size_t>(host)].ports;
+  for (const auto& [id, connection] : connections_) {
+    const SimSide& accepted = connection->sides[1];
+    const auto port = ports.find(accepted.local.port);
+    if (accepted.host != host || !accepted.open || accepted.reset || port == ports.end() ||
+        port->second.lanes.front()->index() != 0)
+      continue;
+    reset_side(connection, 1);
+    send(connection, 1, SimSegment::Kind::kReset);
+  }
+}
+
 void SimNetwork::end_process(int host) {
   Host& h = hosts_[static_cast<size_t>(host)];
   h.ports.clear();

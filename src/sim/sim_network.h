@@ -88,6 +88,7 @@ class SimNetwork {
 
   // A host's process begins, or ends: with its sockets closed by the kernel, or without a word.
   void begin(int host, uint64_t incarnation);
+  void hang_up(int host);  // resets the connections that its data lanes have accepted
   void end_process(int host);
   void end_power(int host);
 

@@ -1,6 +1,7 @@
 #include "sim/sim_runtime.h"
 
 #include "base/assert.h"
+#include "sim/sim_network.h"
 #include "sim/sim_transport.h"
 
 namespace moldau::sim {
@@ -148,6 +149,7 @@ SimRuntime::SimRuntime(SimRuntimeParts parts, uint64_t seed, uint64_t incarnatio
     lanes_.push_back(std::make_unique<SimLane>(*this, static_cast<int>(lanes_.size())));
   stall_watch_ = std::make_unique<io::StallWatch>(
       control, [&control](io::Task task) { control.post(std::move(task)); }, logger(), lane_pointers_.size());
+  stall_watch_->set_hang_up([this] { network().hang_up(host_); });
 }
 
 SimRuntime::~SimRuntime() {

@@ -17,6 +17,7 @@ void ClusterClient::unanswered(const io::Endpoint& at, std::string_view request)
 void ClusterClient::begin() {
   size_t index = world_.prng.below(world_.brokers.size());
   if (world_.brokers[index] == at_) index = (index + 1) % world_.brokers.size();  // the last one has failed
+  if (world_.brokers[index] == silent_) index = (index + 1) % world_.brokers.size();
   open(world_.brokers[index], leader_of() ? &ClusterClient::ask_for_leader : &ClusterClient::ready);
 }
 

@@ -45,6 +45,7 @@ class ClusterClient : public std::enable_shared_from_this<ClusterClient> {
       const auto self = weak.lock();
       if (!self || attempt != self->attempt_) return;
       if (self->world_.was_well(at, kClientPatience)) self->unanswered(at, Request::kName);
+      self->silent_ = at;
       self->lose();
     });
     connection_->call(request, version,
@@ -59,6 +60,8 @@ class ClusterClient : public std::enable_shared_from_this<ClusterClient> {
   ClientWorld& world_;
   std::shared_ptr<KafkaConnection> connection_;
   io::Endpoint at_;
+  io::Endpoint
+      silent_;  // the last that left a request unanswered; real clients ask on a connection that works
   int32_t leader_epoch_ = -1;
 
  private:

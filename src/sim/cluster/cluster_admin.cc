@@ -110,6 +110,7 @@ void ClusterAdmin::create(const std::string& name, int partitions) {
     if (error != ErrorCode::kNone && error != ErrorCode::kTopicAlreadyExists) {
       world_.rare.met("create: " + std::string(error_name(error)));
       busy_ = false;
+      if (error == ErrorCode::kRequestTimedOut) return lose();  // Metadata names any broker as the controller
       return after(moment(300), static_cast<void (ClusterClient::*)()>(&ClusterAdmin::next));
     }
     ++created_;

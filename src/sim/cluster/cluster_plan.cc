@@ -157,6 +157,7 @@ ClusterPlan draw_features(Prng& prng, std::optional<Feature> forced) {
   plan.clock_faults = draws(kClocks);
   plan.disk_full = draws(kFullDisks);
   plan.disk_stalls = draws(kStalls);
+  plan.half_dead = draws(kHalfDead);
   plan.byte_rate_quota = draws(kQuotas);
   plan.transactions = draws(kTransactions);
   plan.groups = draws(kGroups);
@@ -204,6 +205,8 @@ void draw_configs(Prng& prng, ClusterPlan& plan) {
     plan.node_configs["quota.window.num"] = "2";  // a burst of one second
   }
   if (prng.chance(30)) plan.node_configs["broker.crash.detection.enable"] = "false";
+  // As with the defaults, the witnesses are heard before a leader drops them from its ISR.
+  if (plan.half_dead) plan.node_configs["replica.lag.time.max.ms"] = "10000";
   // Without a reserve, every kind of write meets the full disk.
   if (prng.chance(50)) plan.node_configs["moldau.disk.reserve.bytes"] = "0";
 }

@@ -78,6 +78,7 @@ struct ClusterPlan {
   std::vector<VictimFault> victim_faults = {};
   bool name_faults = false;
   bool disk_full = false;
+  bool half_dead = false;    // the liveness phase leaves one node with a hung disk or some cut links
   bool disk_stalls = false;  // of the data disk; the metadata log then has a disk of its own
   Isolation isolation = kIsolated;
   Duration faulty{};

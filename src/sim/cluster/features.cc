@@ -40,6 +40,7 @@ constexpr auto kFeatures = std::to_array<FeatureRow>({
     {kClocks, "clocks", 30, is_set<&ClusterPlan::clock_faults>},
     {kFullDisks, "full-disks", 50, is_set<&ClusterPlan::disk_full>, "fault: a disk is full"},
     {kStalls, "stalls", 30, is_set<&ClusterPlan::disk_stalls>},
+    {kHalfDead, "half-dead", 15, is_set<&ClusterPlan::half_dead>},
     {kQuotas, "quotas", 15, is_set<&ClusterPlan::byte_rate_quota>},
     {kTransactions, "transactions", 25, is_set<&ClusterPlan::transactions>},
     {kGroups, "groups", 25, is_set<&ClusterPlan::groups>},
@@ -58,7 +59,7 @@ const std::array<Exclusion, 2> kExclusions{{
     // Nothing is promised about a transaction, a group's offsets or a key's last value once committed records are lost.
     {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction}},
     // The promise is about one bad node. These faults harm the disks of the others too.
-    {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery}},
+    {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery, kHalfDead}},
 }};
 
 std::string pair_counter(const FeatureRow& first, const FeatureRow& second) {

@@ -29,6 +29,7 @@ enum class Feature : uint8_t {
   kClocks,
   kFullDisks,
   kStalls,
+  kHalfDead,
   kQuotas,
   kTransactions,
   kGroups,

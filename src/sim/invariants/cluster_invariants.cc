@@ -23,7 +23,9 @@ void ClusterInvariants::look_at_replaced(SimNode& node, const server::NodeInside
 
 void ClusterInvariants::look(int id, SimNode& node, const server::NodeInside& inside, Instant now) {
   const bool trusted = BrokerId(id) != victim_;
-  if (inside.raft && trusted) quorum_.look(id, node.runtime().incarnation(), *inside.raft, now);
+  const bool quorum_runs = !dynamic_cast<SimLane&>(node.runtime().control_lane()).is_stalled();
+  if (inside.raft && trusted && quorum_runs)
+    quorum_.look(id, node.runtime().incarnation(), *inside.raft, now);
   look_at_image(id, node, inside);
   if (trusted) timelines_.look(BrokerId(id), inside.partitions, now);
   if (!inside.partitions) return;

@@ -41,7 +41,10 @@ void add_state(PossibleResults& possible, const ObservedFetch& fetch, const Obse
   const bool has_epoch = position.leader_epoch >= 0;
   const bool serves = state.role == Role::kLeader ? !has_epoch || position.leader_epoch == state.leader_epoch
                                                   : state.role == Role::kFollower && fetch.from_followers;
-  if (!serves || position.topic_id.value_or(state.topic_id) != state.topic_id) {
+  const bool is_sent_away =
+      state.is_cut_off &&
+      position.offset >= (fetch.read_committed ? state.last_stable : state.high_watermark);
+  if (!serves || is_sent_away || position.topic_id.value_or(state.topic_id) != state.topic_id) {
     possible.error = true;
     return;
   }

@@ -8,7 +8,7 @@
 namespace moldau::sim {
 namespace {
 
-ReplicaState state_of(const Partition& partition) {
+ReplicaState state_of(Partition& partition) {
   using Role = ReplicaState::Role;
   if (!partition.has_log() || partition.paused() || partition.log().fenced() ||
       partition.log().damage().any())
@@ -22,7 +22,8 @@ ReplicaState state_of(const Partition& partition) {
           .last_stable = log.last_stable_offset(high_watermark).value,
           .high_watermark = high_watermark.value,
           .log_end = log.log_end().value,
-          .local_start = log.local_start().value};
+          .local_start = log.local_start().value,
+          .is_cut_off = partition.role().is_cut_off()};
 }
 
 template <class Visit>
@@ -42,7 +43,7 @@ void ReplicaTimelines::look(BrokerId broker, Partitions* partitions, Instant now
   Broker& known = brokers_[broker];
   size_t count = 0;
   bool same = true;
-  for_each_partition(partitions, [&](const Partition& partition) {
+  for_each_partition(partitions, [&](Partition& partition) {
     same = same && count < known.hosted.size() && known.hosted[count].id == partition.identity().id;
     if (same) known.hosted[count++].timeline->record(now, state_of(partition));
   });
@@ -51,7 +52,7 @@ void ReplicaTimelines::look(BrokerId broker, Partitions* partitions, Instant now
 
 void ReplicaTimelines::list_hosted(Broker& broker, Partitions* partitions, Instant now) {
   const std::vector<Hosted> before = std::exchange(broker.hosted, {});
-  for_each_partition(partitions, [&](const Partition& partition) {
+  for_each_partition(partitions, [&](Partition& partition) {
     const Partition::Identity& identity = partition.identity();
     const PartitionName name{identity.topic, identity.id.partition.value};
     partitions_[name] = identity.id.topic_id;

@@ -37,6 +37,7 @@ struct ReplicaState {
   int64_t high_watermark = -1;
   int64_t log_end = -1;
   int64_t local_start = -1;
+  bool is_cut_off = false;
   bool operator==(const ReplicaState&) const = default;
 };
 

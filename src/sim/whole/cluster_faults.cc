@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sim/cluster/fault_limits.h"
+#include "sim/whole/half_dead_node.h"
 #include "sim/whole/stalled_disks.h"
 
 namespace moldau::sim {
@@ -78,6 +79,10 @@ void ClusterFaults::next() {
 
 void ClusterFaults::stop() {
   on_ = withholds_reports_ = false;
+  if (Node* hung = std::exchange(hung_, nullptr)) {
+    if (hung->running()) c_.crash(*hung, Crash::kProcessKill);
+    hung->stands_still_until = c_.world().now();
+  }
   c_.world().network().heal_all();
   for (Node& node : c_.nodes()) {
     for (int other = 0; other < static_cast<int>(c_.world().nodes()); ++other)
@@ -403,6 +408,18 @@ void ClusterFaults::jump_clock(Node& node) {
 
 // ---- for good
 
+void ClusterFaults::leave_half_dead(Node& node) {
+  for (Node& each : c_.nodes()) each.ill = true;  // any leader may wait for it at first
+  if (node.running() && dice_.chance(40)) {
+    hung_ = &node;
+    hang_disk(c_, node);
+    lasting_ = "has a hung disk, node " + std::to_string(node.id) + ",";
+  } else {
+    lasting_ = "lacks the links" + cut_some_links(c_, node);
+  }
+  c_.rare().met(hung_ ? "lasting: a hung disk" : "lasting: some links");
+}
+
 void ClusterFaults::break_for_good(const std::set<int>& core) {
   std::vector<Node*> others;
   for (Node& node : c_.nodes())
@@ -411,6 +428,7 @@ void ClusterFaults::break_for_good(const std::set<int>& core) {
     lasting_ = "nothing";
     return;
   }
+  if (c_.plan().half_dead) return leave_half_dead(*others[dice_.below(others.size())]);
   for (Node* node : others) node->ill = true;
   if (may_lose_disk(c_, *others.back()) && c_.is_settled() && dice_.chance(c_.plan().quorum_acks ? 70 : 20))
     return withhold_directory_report(*others.back());

@@ -53,6 +53,7 @@ class ClusterFaults {
   void wipe_disk(Node& node);
   void replace_disk(Node& node);
   void withhold_directory_report(Node& node);
+  void leave_half_dead(Node& node);
   void break_name(Node& node);
   void delay_responses(Node& node);
   void delay_responses_to(Node& node, protocol::ApiKey key, Duration how_long);
@@ -67,6 +68,7 @@ class ClusterFaults {
   bool separates_live_nodes_ = false;
   bool has_struck_last_ = false;  // a later fault could repair what the last one has broken
   bool withholds_reports_ = false;
+  Node* hung_ = nullptr;  // until stop() kills it
   bool on_ = false;
   std::string lasting_;
 };

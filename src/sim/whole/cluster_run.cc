@@ -402,6 +402,7 @@ void ClusterRun::live() {
   calm_down();
   cluster_.world().run_for(6100ms);  // until pauses, planned crashes and what else was on its way are over
   cluster_.bury();
+  if (plan().half_dead) settle();  // so that it is the only fault
   const std::set<int> core = choose_core();
   if (!cluster_.report().clean()) return;
   keep_alive(core);
