@@ -94,6 +94,16 @@ export function Status(): VNode {
         {(status) => (
           <>
             <ControllerFacts status={status} />
+            {status.degraded_brokers?.map(({ broker, cause, for_ms }) => (
+              <Notice key={broker} tone="bad">
+                Broker {broker} has been degraded for {duration(for_ms)}: {visible(cause)}.
+              </Notice>
+            ))}
+            {status.demoted_brokers?.map((broker) => (
+              <Notice key={broker} tone="warn">
+                Broker {broker} is demoted. It leads only if no other replica can.
+              </Notice>
+            ))}
             {status.healing?.waits_for.map((cause) => (
               <Notice key={cause} tone={status.healing?.state === "paused" ? "bad" : "warn"}>
                 Healing waits: {visible(cause)}.
