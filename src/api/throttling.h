@@ -29,7 +29,7 @@ class QuotaScope {
 int32_t max_fetch_bytes(const Call& call);
 // True if the call is throttled. Then nothing is charged, and the response must be empty.
 bool throttle_fetch(Call& call, int64_t response_bytes, Instant now);
-// A throttled share consumer still gets its records: dropping them would use up one of their deliveries.
+// A share consumer gets the records that exceed its quota: dropping them would use up one of their deliveries.
 void charge_share_fetch(Call& call, int64_t response_bytes);
 
 }  // namespace moldau::api

@@ -124,6 +124,22 @@ def throttled_share_member_loses_no_delivery(context):
 
 
 @case()
+def a_share_member_over_its_quota_acquires_nothing(context):
+    queue = Queue(context)
+    first, second = queue.member(), queue.member()
+    queue.leader.call("AlterClientQuotas", 1, {"entries": [{
+        "entity": [{"entity_type": "client-id", "entity_name": "raw"}], "ops": [{"key": "consumer_byte_rate", "value": 1000.0}]}]})
+
+    def is_throttled():
+        queue.add(b"x" * 100_000)
+        return first.receive()["throttle_time_ms"]
+    wait_until(is_throttled, 30, "the quota")
+    queue.add(b"job")
+    response = second.fetch()
+    assert response["throttle_time_ms"] > 0 and not deliveries(response)
+
+
+@case()
 def revoked_topic_access_applies_to_an_open_share_session(context):
     node = add_users(context.new_broker({"group.share.assignment.interval.ms": "0"}), ["worker"]).start()
     create_unreplicated(node, "jobs")
