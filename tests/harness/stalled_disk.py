@@ -31,6 +31,7 @@ static void pass_gate(int fd, const char *variable) {
 
 ssize_t write(int fd, const void *bytes, size_t size) { return pass_gate(fd, "STALL_WRITES"), REAL(write)(fd, bytes, size); }
 ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t at) { return pass_gate(fd, "STALL_WRITES"), REAL(pwritev)(fd, parts, count, at); }
+int fsync(int fd) { return pass_gate(fd, "STALL_SYNCS"), REAL(fsync)(fd); }
 int fdatasync(int fd) { return pass_gate(fd, "STALL_SYNCS"), REAL(fdatasync)(fd); }
 """
 

@@ -3,17 +3,20 @@ import contextlib
 
 import pytest
 from compat.copies.nodes import TWO_IN_SYNC, new_cluster
-from compat.copies.records import expect_kept, write, write_many
-from harness import batches, bodies
+from compat.copies.records import expect_kept, try_write, write, write_many
+from harness import batches, bodies, disks
 from harness.bodies_admin import BROKER
 from harness.client import Closed, Connection
+from harness.cluster import Cluster, stalled
 from harness.commands import moldau, moldau_json
+from harness.processes import run
 from harness.stalled_disk import StalledDisk
-from harness.topics import alter_configs, create
+from harness.topics import alter_configs, create, create_unreplicated
 from harness.waiting import wait_until
 
 # No follower leaves the ISR for its lag.
 PROPERTIES = {"replica.lag.time.max.ms": "600000", "moldau.lanes": "2"}
+NOT_LEADER, TIMED_OUT = 6, 7
 SYNCED = TWO_IN_SYNC | {"flush.messages": "1"}
 
 
@@ -90,3 +93,105 @@ def test_nothing_moves_if_all_disks_hang(context):
     wait_until(lambda: not degraded(cluster), 30, "the recovery")
     assert "is degraded (" not in cluster.controller.log.read_text()
     assert cluster.partitions("t")[0]["leader_epoch"] == 0
+
+
+def error_with_one_ack(broker, topic):
+    response = broker.call("Produce", 9, bodies.produce(topic, batches.batch([b"x"]), acks=1))
+    return response["responses"][0]["partition_responses"][0]["error_code"]
+
+
+def test_without_a_controller_only_a_leader_that_has_lost_its_followers_stops(context):
+    cluster = new_cluster(context, 3, PROPERTIES).start()
+    leader = cluster.brokers[1]
+    for topic, replicas in ("alone", [1]), ("followed", [1, 2]), ("deserted", [1, 3]):
+        create(cluster, topic, replicas)
+    write(leader, "deserted", b"committed")
+    cluster.controller.kill9()
+    with stalled(cluster.brokers[3]):
+        wait_until(lambda: error_with_one_ack(leader, "deserted") == NOT_LEADER, 30, "the refusal")
+        assert error_with_one_ack(leader, "alone") == error_with_one_ack(leader, "followed") == 0
+        old, new = (leader.call("Fetch", 12, bodies.fetch("deserted", offset))["responses"][0]["partitions"][0] for offset in (0, 1))
+        assert b"committed" in old["records"] and new["error_code"] == NOT_LEADER
+        with Connection(leader.port) as connection, pytest.raises(Closed):
+            for _ in range(1000):
+                connection.call("Metadata", 1, {"topics": []})
+    write(leader, "deserted", b"again")
+
+
+@pytest.mark.full
+def test_a_leader_with_stalled_metadata_is_replaced_and_knows_it(context):
+    cluster = new_cluster(context, 3, PROPERTIES)
+    hung = cluster.brokers[1]
+    disk = StalledDisk(hung, hung.data)
+    create(cluster.start(), "t", [1, 2, 3], configs=TWO_IN_SYNC)
+    create(cluster, "alone", [1])
+    with disk.stalled(syncs_only=True):
+        wait_for_isr(cluster, [2, 3])
+        wait_until(lambda: "closing all client connections" in hung.log.read_text(), 30, "the hang-up")
+        assert (error_with_one_ack(hung, "t"), error_with_one_ack(hung, "alone")) == (NOT_LEADER, 0)
+    wait_for_isr(cluster, [1, 2, 3])
+
+
+@pytest.mark.full
+def test_a_broker_whose_only_disk_hangs_lets_its_clients_go(context):
+    cluster = new_cluster(context, 3, PROPERTIES)
+    disk = StalledDisk(cluster.brokers[1], cluster.brokers[1].data)
+    create(cluster.start(), "t", [1, 2, 3], configs=TWO_IN_SYNC)
+    with Connection(cluster.brokers[1].port) as connection:
+        connection.call("Metadata", 1, {"topics": []})
+        with disk.stalled(), pytest.raises(Closed):
+            connection.call("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
+
+
+@pytest.mark.full
+def test_a_leader_without_inodes_is_replaced(context):
+    if problem := disks.why_not():
+        pytest.skip(problem)
+    cluster = Cluster(context, ["moldau"] * 3, disks=True).start()
+    create(cluster, "t", [1, 2, 3], configs=TWO_IN_SYNC)
+    folder = cluster.brokers[1].disk.folder
+    run(["mount", "-o", "remount,nr_inodes=1000", folder], check=True)
+    with pytest.raises(OSError, match="No space"):
+        for number in range(1000):
+            (folder / str(number)).touch()
+    wait_until(lambda: try_write(cluster.brokers[2], "t", b"x"), 30, "a write to the next leader")
+
+
+@pytest.mark.full
+def test_neither_a_description_nor_a_stop_nor_a_start_waits_for_a_stalled_directory(context):
+    broker = context.new_broker({"moldau.lanes": "2"})
+    hung = broker.folder / "hung"
+    broker.properties["log.dirs"] = f"{broker.data},{hung}"
+    disk = StalledDisk(broker, hung)
+    create_unreplicated(broker.start(), "t", 2)
+    bad = int((hung / "t-1").exists())
+    for partition in 0, 1:
+        write(broker, "t", b"first", partition=partition)
+    with disk.stalled(), Connection(broker.port) as connection:
+        connection.send("Produce", 9, bodies.produce("t", batches.batch([b"held"]), partition=bad))
+        wait_until(lambda: "is stalled by the disk" in broker.log.read_text(), 30, "the stall")
+        assert broker.call("DescribeLogDirs", 4, {"topics": None})["results"][1]["error_code"] == TIMED_OUT
+        assert broker.process.terminate(30)[0] == 1
+        assert write(broker.start(), "t", b"second", partition=1 - bad).offset == 1
+        assert broker.process.terminate(30)[0] == 1
+    assert write(broker.start(), "t", b"second", partition=bad).offset == 1
+
+
+def test_a_demoted_broker_leads_only_if_no_other_can(context):
+    cluster = new_cluster(context, 3).start()
+    first, second = cluster.brokers[1], cluster.brokers[2]
+    create(cluster, "t", [1, 2])
+    create(cluster, "quorum", [1, 2, 3], configs={"quorum.required.acks": "2"})
+    assert "is not registered" in moldau(second, "broker", "demote", "7", check=False).stderr
+    moldau(second, "broker", "demote", "1")
+    assert moldau_json(second, "controller status")["demoted_brokers"] == [1]
+    moldau(second, "elect", "preferred", "--all", check=False)
+    for topic in "t", "quorum":
+        cluster.wait_for(topic, lambda p: p["leader_id"] > 1 and 1 in p["isr_nodes"], "broker 1 as a follower")
+    second.stop()
+    write(first, "t", b"x")
+    assert "still leads" in moldau(first, "broker", "demote", "1", "--timeout", "2", check=False).stderr
+    write(second.start(), "t", b"y")
+    moldau(second, "broker", "promote", "1")
+    moldau(second, "elect", "preferred", "t")
+    write(first, "t", b"z")

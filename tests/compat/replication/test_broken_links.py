@@ -1,0 +1,65 @@
+"""Links that are cut while all nodes run, with default timeouts (docs/operate/recover.md#degraded-brokers)."""
+import pytest
+from compat.copies.records import write
+from harness import rdkafka
+from harness.commands import moldau, moldau_json
+from harness.half_dead import create_topic, cut_off, hosts, wait_until_out
+from harness.waiting import wait_until
+
+pytestmark = pytest.mark.full
+
+
+def test_a_leader_that_reaches_only_the_controller_is_replaced(context):
+    cluster = hosts(context, 4).start()
+    create_topic(cluster, "t", "2:3:4")
+    write(cluster.brokers[2], "t", b"before")
+    cut_off(cluster, 2, [3, 4])
+    wait_until_out(cluster, "t", 2)
+    assert write(cluster.brokers[3], "t", b"after").offset == 1
+
+
+def test_a_follower_that_cannot_reach_its_leader_leaves_the_isr(context):
+    cluster = hosts(context, 4).start()
+    create_topic(cluster, "t", "2:3:4")
+    cut_off(cluster, 2, [4])
+    assert wait_until_out(cluster, "t", 4)[0]["leader_id"] == 2
+
+
+def test_the_clients_of_a_leader_that_is_cut_off_find_the_new_one(context):
+    cluster = hosts(context, 4).start()
+    create_topic(cluster, "t", "2:3:4")
+    producer, consumer = rdkafka.producer(cluster.brokers[2], acks=1), rdkafka.consumer(cluster.brokers[2])
+    consumer.assign([rdkafka.library().TopicPartition("t", 0, 0)])
+
+    def pass_through(value):
+        producer.produce("t", value)
+        assert producer.flush(30) == 0
+        wait_until(lambda: (message := consumer.poll(1)) and message.value() == value, 30, f"the record {value}")
+    pass_through(b"before")
+    cut_off(cluster, 2, [1, 3, 4])
+    wait_until_out(cluster, "t", 2)
+    pass_through(b"after")
+    rdkafka.close(consumer)
+
+
+def test_a_controller_that_most_brokers_cannot_reach_resigns(context):
+    cluster = hosts(context, 6, voters=3).start()
+
+    def active():
+        return moldau_json(cluster.brokers[1], "controller status")["node_id"]
+    first = active()
+    cut_off(cluster, first, [4, 5, 6])
+    wait_until(lambda: active() != first, 30, "another controller")
+    create_topic(cluster, "t", "4:5:6")
+    write(cluster.brokers[4], "t", b"after")
+
+
+def test_healing_gives_up_a_target_that_cannot_copy(context):
+    cluster = hosts(context, 5).start()
+    create_topic(cluster, "t", "2:1:3,2:1:3")
+    cut_off(cluster, 2, [4])
+    cluster.brokers[3].kill9()
+    moldau(cluster.brokers[1], "config", "alter", "broker", "default", "--set", "auto.heal.enable=true", "--set", "auto.heal.delay.ms=3000",
+           "--set", "auto.heal.disk.percent=100")
+    cluster.wait_for("t", lambda p: sorted(p["isr_nodes"]) == [1, 2, 5], "replicas on broker 5")
+    assert "that broker is degraded" in cluster.brokers[1].log.read_text()
