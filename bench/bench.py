@@ -36,6 +36,7 @@ import figures_console
 import figures_coordinators
 import figures_counts
 import figures_damage
+import figures_degraded
 import figures_idle
 import figures_leader_kill
 import figures_node
@@ -50,7 +51,7 @@ import summary_plot
 from subjects import ROOT, measured_program
 
 FIGURES = [*figures.FIGURES, *figures_perf_test.FIGURES, *figures_synced.FIGURES, *figures_counts.FIGURES,
-           *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES,
+           *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES, *figures_degraded.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES]

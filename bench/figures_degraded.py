@@ -1,0 +1,76 @@
+"""The longest wait for an acks=all acknowledgement while one broker is half dead. Clients and timeouts have their defaults.
+
+Node 1 is the controller. Nodes 2, 3 and 4 have the replicas, and 2 leads. Each node has a network namespace, so this needs root."""
+import concurrent.futures
+import contextlib
+import functools
+import time
+from typing import NamedTuple
+
+from app_client import CLIENTS, Application, Client
+from figures import Figure, Setting
+from harness.cases import Context
+from harness.half_dead import create_topic, cut_off, hosts, wait_until_out
+from harness.stalled_disk import StalledDisk
+from harness.waiting import NotInTime
+
+RATE = 100
+LOAD_BEFORE_S = 3
+LONGEST_FAULT_S = 50  # below the clients' own limits
+LEADER, FOLLOWER = 2, 4
+
+
+class Fault(NamedTuple):
+    name: str
+    title: str
+    victim: int
+    target_s: float
+    cut_from: tuple[int, ...] = ()
+
+
+WRITES = Fault("degraded-writes", "the leader's writes hang", LEADER, 10)
+SYNCS = Fault("degraded-syncs", "the leader's syncs hang, with flush.messages=1", LEADER, 10)
+FULL = Fault("degraded-full", "a follower's disk is full", FOLLOWER, 2)
+FAULTS = [WRITES, SYNCS, FULL, Fault("degraded-follower", "a follower's writes hang", FOLLOWER, 10),
+          Fault("degraded-links", "the leader reaches no follower", LEADER, 15, (3, 4)),
+          Fault("degraded-alone", "the leader reaches only clients", LEADER, 15, (1, 3, 4))]
+
+results: dict[Fault, dict[str, list[dict[Client, float]]]] = {}
+
+
+def longest_waits(fault: Fault, kind: str, context: Context) -> dict[Client, float]:
+    with context, contextlib.ExitStack() as stack:
+        cluster = hosts(context, 4, kind, disks=fault == FULL)
+        victim = cluster.brokers[fault.victim]
+        disk = StalledDisk(victim, victim.data)
+        create_topic(cluster.start(), "t", "2:3:4", *(["flush.messages=1"] if fault == SYNCS else []))
+        producers = {client: stack.enter_context(Application(client, cluster.bootstrap, "t", RATE, 0)) for client in reversed(CLIENTS)}
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor())
+        time.sleep(LOAD_BEFORE_S)
+        began = time.time()
+        with contextlib.ExitStack() as lasting:
+            if fault == FULL:
+                victim.disk.fill_completely()
+            elif fault.cut_from:
+                cut_off(cluster, fault.victim, fault.cut_from)
+                lasting.callback(cluster.network.heal)
+            else:
+                lasting.enter_context(disk.stalled(syncs_only=fault == SYNCS))
+            with contextlib.suppress(NotInTime):
+                wait_until_out(cluster, "t", fault.victim, LONGEST_FAULT_S)
+            samples = {client: pool.submit(producer.finish) for client, producer in producers.items()}
+            concurrent.futures.wait(samples.values(), began + LONGEST_FAULT_S - time.time())
+        waits = {client: max(sample.wait_ms for sample in its.result() if sample.sent >= began - 1) / 1000 for client, its in samples.items()}
+    return waits
+
+
+def measure(fault: Fault, client: Client, setting: Setting) -> dict[str, list[float]]:
+    if fault not in results:
+        runs = range(vars(setting.options)["runs"])
+        results[fault] = {kind: [longest_waits(fault, kind, Context(None, setting.folder, f"{kind}-{run}")) for run in runs]
+                          for kind in setting.brokers()}
+    return {kind: [run[client] for run in its] for kind, its in results[fault].items()}
+
+
+FIGURES = [Figure(fault.name + client.suffix, f"{fault.title}: longest wait, {client.title}", "s", functools.partial(measure, fault, client),
+                  at_most=fault.target_s, group="degraded") for fault in FAULTS for client in CLIENTS]
