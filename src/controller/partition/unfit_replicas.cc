@@ -64,8 +64,11 @@ bool is_too_full_to_follow(const ControllerView& view, const TopicImage& topic,
 
 bool is_less_healthy(const ControllerView& view, const TopicImage& topic, PartitionId index,
                      const PartitionRegistration& partition, BrokerId replica) {
-  const bool has_trouble = view.is_degraded(replica) || (view.degraded && replica != partition.leader &&
-                                                         view.degraded->was_stalled(replica));
+  // As a follower that the ISR cannot do without, a leader that only cannot fetch would stop the partition.
+  const bool has_trouble =
+      replica == partition.leader
+          ? view.is_degraded(replica) && !view.degraded->leads_well(replica)
+          : view.is_degraded(replica) || (view.degraded && view.degraded->was_stalled(replica));
   return (has_trouble && count_sound(view, {topic.id, index}, partition, replica) > 0) ||
          is_fuller_than_isr(view, topic, partition, replica);
 }
@@ -76,8 +79,8 @@ bool is_unfit(const ControllerView& view, const TopicImage& topic, PartitionId i
               const PartitionRegistration& partition, BrokerId replica) {
   const auto can_take_over = [&](int32_t number) {
     const BrokerId id(number);
-    return !is_demoted(view.image, id) && view.image.is_active(id) &&
-           !is_less_healthy(view, topic, index, partition, id) &&
+    return !is_demoted(view.image, id) && (!view.degraded || view.degraded->is_sound(id)) &&
+           view.image.is_active(id) && !is_less_healthy(view, topic, index, partition, id) &&
            !(view.damage && view.damage->is_damaged({topic.id, index}, id));
   };
   return is_less_healthy(view, topic, index, partition, replica) ||

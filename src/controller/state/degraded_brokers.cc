@@ -66,21 +66,33 @@ std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
     const auto at = brokers_.find(BrokerId(silent.broker_id));
     if (silent.silent_ms < to_ms(deadline) || at == brokers_.end()) continue;
     const Broker& leader = at->second;
+    const auto agrees = [&](const auto& other) {
+      return other.first != id && other.second.heard > now - deadline && !other.second.verdict &&
+             other.second.misses(at->first);
+    };
     const bool has_more_trouble =
         leader.verdict || leader.stalled_at || leader.silent.size() > broker.silent.size();
     if (is_steady(leader) && !has_more_trouble && is_reached(at->first, now) &&
-        witnesses_against(at->first, now).size() < 2)
+        std::ranges::none_of(brokers_, agrees))
       return fmt::format("it cannot fetch from broker {}, although others can", silent.broker_id);
   }
   return {};
+}
+
+bool DegradedBrokers::Broker::misses(BrokerId leader) const {
+  return std::ranges::any_of(silent, [&](const auto& each) { return each.broker_id == leader.value; });
+}
+
+bool DegradedBrokers::leads_well(BrokerId id) const {
+  return !was_stalled(id) && is_reached(id, latest_heartbeat_) &&
+         witnesses_against(id, latest_heartbeat_).empty();
 }
 
 bool DegradedBrokers::is_reached(BrokerId id, Instant now) const {
   return std::ranges::any_of(brokers_, [&](const auto& entry) {
     const Broker& other = entry.second;
     return other.heard > now - degraded_deadline() / 2 && std::ranges::count(other.reached, id.value) > 0 &&
-           std::ranges::count(other.silent, id.value,
-                              &protocol::BrokerHeartbeatRequest::SilentLeader::broker_id) == 0;
+           !other.misses(id);
   });
 }
 

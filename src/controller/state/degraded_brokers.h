@@ -36,7 +36,9 @@ class DegradedBrokers {
   const Verdict* find(BrokerId id) const;  // null: it is not degraded
   // It shows no sign of trouble, so it may take over from a degraded one. It must have been heard lately, and after `since`.
   bool is_sound(BrokerId id, Instant since = Instant::min()) const;
-  bool was_stalled(BrokerId id) const;  // lately, however briefly
+  bool was_stalled(BrokerId id) const;              // lately, however briefly
+  bool is_reached(BrokerId id, Instant now) const;  // by some follower
+  bool leads_well(BrokerId id) const;               // even if it cannot follow
 
  private:
   struct Broker {
@@ -49,9 +51,10 @@ class DegradedBrokers {
     std::optional<Verdict> verdict = {};
     Instant recovered = Instant::min();
     int relapses = 0;
+
+    bool misses(BrokerId leader) const;
   };
   std::vector<int32_t> witnesses_against(BrokerId id, Instant now) const;
-  bool is_reached(BrokerId id, Instant now) const;
   std::string broken_link(BrokerId id,
                           Instant now) const;  // empty: there is none that it should give way for
 

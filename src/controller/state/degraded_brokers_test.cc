@@ -109,5 +109,13 @@ TEST_F(DegradedBrokersTest, EachRelapseDoublesTheHold) {
   }
 }
 
+TEST_F(DegradedBrokersTest, TheFirstOfTwoWitnessesIsNotBlamed) {
+  beats[2].silent_leaders = {{1, 5000}};
+  beats[3].silent_leaders = {{1, 4000}};
+  beats[4].reached_leaders = {1};
+  run_for(10s);
+  EXPECT_FALSE(is_degraded(2));
+}
+
 }  // namespace
 }  // namespace moldau
