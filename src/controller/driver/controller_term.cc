@@ -307,8 +307,9 @@ void ControllerTerm::watch_sessions() {
 void ControllerTerm::fence_one_stale_broker() {
   // The next controller inherits the sessions, so it fences the brokers if they are really gone.
   if (options_.degradation_detection && raft_.quorum().voters().ids().size() > 1 &&
-      sessions_.has_lost_half(replay_.image(), options_.node_id, now()))
-    return resign_soon("half of the brokers or more no longer reach this controller");
+      sessions_.suggest_own_fault(replay_.image(), options_.node_id, now(),
+                                  [this](BrokerId id) { return degraded_.is_reached(id, now()); }))
+    return resign_soon("several brokers no longer reach this controller");
   if (const auto expired = sessions_.take_expired(lane_.clock().now())) {
     const BrokerRegistration* broker = replay_.image().broker(expired->id);
     if (broker && broker->epoch == expired->epoch && is_relied_on(derived_.index(), *broker)) {

@@ -61,16 +61,19 @@ std::optional<Instant> BrokerSessions::next_expiry() const {
   return by_contact_.begin()->first + timeout_ + Duration(1);
 }
 
-bool BrokerSessions::has_lost_half(const ClusterImage& image, BrokerId self, Instant now) const {
+bool BrokerSessions::suggest_own_fault(const ClusterImage& image, BrokerId self, Instant now,
+                                       const std::function<bool(BrokerId)>& is_alive) const {
   int lost = 0, heard_lately = 0;
+  bool has_lost_live_one = false;
   for (const auto& [heard, id] : by_contact_) {
-    if (id == self) continue;
-    if (now - heard < timeout_ / 2)
+    if (id == self || now - heard < timeout_ / 2) {
       ++heard_lately;
-    else if (image.is_active(id) && !brokers_.at(id).inherited)
+    } else if (image.is_active(id) && !brokers_.at(id).inherited) {
       ++lost;
+      has_lost_live_one |= is_alive(id);
+    }
   }
-  return lost >= std::max(2, heard_lately);
+  return lost >= 2 && (lost > heard_lately || has_lost_live_one);
 }
 
 Offset BrokerSessions::lowest_active_offset(const ClusterImage& image,

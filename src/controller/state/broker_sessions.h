@@ -40,8 +40,10 @@ class BrokerSessions {
   };
   std::optional<Expired> take_expired(Instant now);
   std::optional<Instant> next_expiry() const;
-  // At least two active brokers besides `self`, and half of all, have fallen silent in this term, for half a session.
-  bool has_lost_half(const ClusterImage& image, BrokerId self, Instant now) const;
+  // Several active brokers besides `self` have fallen silent in this term, for half a session. They are most of the brokers,
+  // or one is known to be alive. The loss of a rack is neither.
+  bool suggest_own_fault(const ClusterImage& image, BrokerId self, Instant now,
+                         const std::function<bool(BrokerId)>& is_alive) const;
 
   // How far the broker has the metadata, by its heartbeats.
   void heard_offset(BrokerId id, Offset offset) { brokers_[id].offset = offset; }
