@@ -96,16 +96,16 @@ void DiskMonitor::check(Watched& disk) {
   // A probe tells a hung disk from a large flush, and shows which other directories are on it.
   const bool probes = disk.is_suspect || stalls_.longest() > Duration(0) || now >= disk.next_probe;
   if (probes) disk.next_probe = now + kDiskProbeInterval;
+  stalls_.set_checking(*disk.reserve, true);
   disk.pool->call(
       runtime_.control_lane(),
       [&files = runtime_.files(), reserve = disk.reserve, replicas = disk.replicas, bytes = disk.log_bytes,
-       probes]() -> io::IoStatus {
-        return reserve->watch([&] { return check_directory(files, *reserve, replicas, bytes, probes); });
-      },
+       probes]() -> io::IoStatus { return check_directory(files, *reserve, replicas, bytes, probes); },
       lifetime_.guard([this, &disk](const io::IoStatus& status) { on_checked(disk, status); }));
 }
 
 void DiskMonitor::on_checked(Watched& disk, const io::IoStatus& status) {
+  stalls_.set_checking(*disk.reserve, false);
   if (disk.is_offline) return;
   const std::string& directory = disk.reserve->directory();
   const bool failed = !status && shortage_of(status.error()) == Shortage::kNone;

@@ -32,9 +32,17 @@ void DiskStalls::ignore(const std::string& directory) {
   std::erase_if(disks_, [&](const Disk& disk) { return disk.reserve->directory() == directory; });
 }
 
+void DiskStalls::set_checking(const io::DiskReserve& reserve, bool checking) {
+  for (Disk& disk : disks_)
+    if (disk.reserve.get() == &reserve)
+      disk.checking_since = checking ? runtime_.clock().now() : Instant::max();
+}
+
 void DiskStalls::tick() {
+  const Instant late = runtime_.clock().now() - kStallTick / 4;
   const Duration before = longest();
-  for (Disk& disk : disks_) disk.wait.tick(disk.reserve->has_open_call(), disk.reserve->ended_syncs());
+  for (Disk& disk : disks_)
+    disk.wait.tick(disk.reserve->has_open_call() || disk.checking_since < late, disk.reserve->ended_syncs());
   const io::StallWatch* watch = runtime_.stall_watch();
   for (size_t i = 0; i < lanes_.size(); ++i) lanes_[i].tick(watch->is_stalled(i), watch->stalls(i));
   timer_ = runtime_.control_lane().after(kStallTick, [this] { tick(); });

@@ -19,7 +19,8 @@ class DiskStalls {
     timer_.cancel();
     hang_up_.cancel();
   }
-  void ignore(const std::string& directory);  // it is offline
+  void ignore(const std::string& directory);                         // it is offline
+  void set_checking(const io::DiskReserve& reserve, bool checking);  // DiskMonitor waits for its check
   // Called after each tick that changes longest().
   void set_listener(std::function<void()> listener) { listener_ = std::move(listener); }
 
@@ -40,6 +41,7 @@ class DiskStalls {
   };
   struct Disk {
     std::shared_ptr<io::DiskReserve> reserve;
+    Instant checking_since = Instant::max();
     Wait wait = {};
   };
   void tick();
