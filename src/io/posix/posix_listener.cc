@@ -44,9 +44,12 @@ class PosixListener final : public Listener {
         local_(std::move(local)),
         home_(home),
         hand_over_(home, lanes, std::move(accepted)),
-        logger_(logger) {
+        logger_(logger),
+        sockets_(static_cast<PosixLane*>(lanes.front())->sockets()) {
+    sockets_.add_listener(acceptor_.get());
     wait();
   }
+  ~PosixListener() override { sockets_.remove(acceptor_.get()); }
   Endpoint local() const override { return local_; }
   int error() const { return watch_.error(); }
 
@@ -93,6 +96,7 @@ class PosixListener final : public Listener {
   Lane& home_;
   SocketHandOver hand_over_;
   Logger& logger_;
+  OpenSockets& sockets_;
   Instant warned_{};
   Timer again_;
 };

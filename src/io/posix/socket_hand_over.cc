@@ -1,5 +1,6 @@
 #include "io/posix/socket_hand_over.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace moldau::io {
@@ -16,6 +17,19 @@ void SocketHandOver::offer(Descriptor descriptor, const Tcp::endpoint& peer) {
       std::make_shared<Offer>(std::move(descriptor), peer, next_lane(), home_.clock().now() + kMaxWait));
   post(offer->lane, offer);
   if (!timer_ && lanes_.size() > 1) timer_ = home_.at(offer->deadline, [this] { offer_overdue_to_all(); });
+  if (!refusal_ && are_all_shut_down()) refusal_ = home_.after(2 * kMaxWait, [this] { close_pending(); });
+}
+
+bool SocketHandOver::are_all_shut_down() const {
+  return std::ranges::all_of(lanes_, [](PosixLane* lane) { return lane->sockets().is_shut_down(); });
+}
+
+// A Java client asks no other broker while it waits for a handshake.
+void SocketHandOver::close_pending() {
+  refusal_.cancel();
+  if (!are_all_shut_down()) return;
+  for (const auto& offer : offers_)
+    if (!offer->taken.exchange(true)) offer->descriptor = Descriptor(-1);
 }
 
 size_t SocketHandOver::pending() {

@@ -1,7 +1,7 @@
 // SocketHandOver: gives a listener's accepted sockets to lanes in turn, and keeps them away from lanes that are blocked.
 //
 // A socket that its lane has not taken within kMaxWait is offered to all other lanes, and the first one to run takes it. Its
-// own lane gets no more sockets until it has run again.
+// own lane gets no more sockets until it has run again. While all lanes stay blocked after a hang-up, the sockets are closed.
 // Owner: the listener's lane.
 #pragma once
 #include <atomic>
@@ -37,6 +37,8 @@ class SocketHandOver {
   size_t next_lane();
   void post(size_t lane, const std::shared_ptr<Offer>& offer);
   void offer_overdue_to_all();
+  bool are_all_shut_down() const;
+  void close_pending();
 
   Lane& home_;
   std::vector<PosixLane*> lanes_;
@@ -44,7 +46,7 @@ class SocketHandOver {
   size_t next_ = 0;
   std::vector<std::weak_ptr<char>> blocked_;  // by lane: alive until the lane runs a task again
   std::deque<std::shared_ptr<Offer>> offers_;
-  Timer timer_;
+  Timer timer_, refusal_;
 };
 
 }  // namespace moldau::io

@@ -1,5 +1,7 @@
 #include "server/disks/control_watch.h"
 
+#include <utility>
+
 #include "io/stall_watch.h"
 #include "metadata/degraded_deadline.h"
 #include "replication/driver/cut_off_watch.h"
@@ -18,16 +20,17 @@ void ControlWatch::tick() {
   if (unanswered == 0) {
     is_deserted_ = has_hung_up_ = false;
     runtime_.control_lane().post([this] { unanswered_ticks_ = 0; });
-  } else if (asked_lanes_ == 0 && !is_deserted_) {
+  } else if (asked_lanes_ == 0 && !has_hung_up_ && !is_deserted_) {
     ask_data_lanes();
-  } else if (unanswered >= degraded_deadline() / kTick && !has_hung_up_) {
-    has_hung_up_ = true;
-    runtime_.logger().warn("server",
-                           "closing all client connections, because the control lane is blocked. Check the "
-                           "disk of the metadata log");
+  } else if (unanswered >= degraded_deadline() / kTick) {
+    if (!std::exchange(has_hung_up_, true))
+      runtime_.logger().warn("server",
+                             "closing all client connections, because the control lane is blocked. Check the "
+                             "disk of the metadata log");
     runtime_.stall_watch()->hang_up();
   }
-  timer_ = runtime_.admin_lane().after(kTick, [this] { tick(); });
+  // Clients that come back must not wait for a handshake.
+  timer_ = runtime_.admin_lane().after(has_hung_up_ ? kTick / 10 : kTick, [this] { tick(); });
 }
 
 void ControlWatch::ask_data_lanes() {

@@ -133,14 +133,19 @@ def test_a_leader_with_stalled_metadata_is_replaced_and_knows_it(context):
 
 
 @pytest.mark.full
-def test_a_broker_whose_only_disk_hangs_lets_its_clients_go(context):
-    cluster = new_cluster(context, 3, PROPERTIES)
-    disk = StalledDisk(cluster.brokers[1], cluster.brokers[1].data)
+@pytest.mark.parametrize("below", ["", "t-0"], ids=["control_lane", "only_data_lane"])
+def test_a_broker_that_can_serve_no_connection_lets_its_clients_go(context, below):
+    cluster = new_cluster(context, 3, PROPERTIES | {"moldau.lanes": "1"})
+    disk = StalledDisk(cluster.brokers[1], cluster.brokers[1].data / below)
     create(cluster.start(), "t", [1, 2, 3], configs=TWO_IN_SYNC)
     with Connection(cluster.brokers[1].port) as connection:
         connection.call("Metadata", 1, {"topics": []})
-        with disk.stalled(), pytest.raises(Closed):
-            connection.call("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
+        with disk.stalled():
+            with pytest.raises(Closed):
+                connection.call("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
+            with pytest.raises((Closed, ConnectionError)):
+                cluster.brokers[1].call("Metadata", 1, {"topics": []})
+    wait_for_isr(cluster, [1, 2, 3])
 
 
 @pytest.mark.full
