@@ -200,6 +200,7 @@ void ClusterWorld::wipe(Node& node) {
   ASSERT(!node.is_controller || node.id == plan_.victim, "a voter must not forget its votes");
   crash(node, Crash::kPowerLoss);
   invariants_.lost_disk(node.id);
+  node.has_lost_disk = true;
   for (const std::string& directory : plan_.all_dirs()) node.machine->disk().erase(directory);
 }
 
@@ -303,7 +304,9 @@ std::vector<PartitionName> ClusterWorld::awaiting_operator() {
       const auto sight = ledger.replicas().find(BrokerId(broker));
       const bool was_deleted = sight != ledger.replicas().end() && sight->second.may_be_deleted;
       if (!is_online) return was_deleted || directory != kLostDirectory;
-      return was_deleted && sight->second.log_end == 0;
+      // The topic may have been created while the broker was down, and assigned to the disk that it had lost.
+      const bool may_be_on_lost_disk = by_id(broker)->has_lost_disk && ledger.committed_end() == 0;
+      return may_be_on_lost_disk || (was_deleted && sight->second.log_end == 0);
     };
     // A conflict is false unless an election has lost records.
     if (p->has_leader() ? !p->in_conflict.empty() && ledger.has_lost_records()
