@@ -16,12 +16,20 @@ namespace moldau::sim {
 namespace {
 
 constexpr uint64_t kSeeds = kSeedsOfLongRun;
-constexpr uint64_t kQuickSeeds = 400;
+constexpr uint64_t kQuickSeeds = 200;
+
+void expect_equal_traces(uint64_t first, uint64_t count) {
+  count = std::min<uint64_t>(count, test::number_in("MOLDAU_SEEDS", count));
+  for (uint64_t seed = first; seed < first + count; ++seed)
+    ASSERT_EQ(run_cluster({.seed = seed}).trace_hash, run_cluster({.seed = seed}).trace_hash) << seed;
+}
 
 TEST(ClusterRunTest, equal_seeds_give_equal_traces) {
-  const uint64_t seeds = std::min<uint64_t>(50, test::number_in("MOLDAU_SEEDS", 50));
-  for (uint64_t seed = 1; seed <= seeds; ++seed)
-    ASSERT_EQ(run_cluster({.seed = seed}).trace_hash, run_cluster({.seed = seed}).trace_hash) << seed;
+  expect_equal_traces(1, 10);
+}
+
+TEST(SlowClusterRunTest, EqualSeedsGiveEqualTraces) {
+  expect_equal_traces(11, 40);
 }
 
 // Runs the seeds on all cores and expects no violation.

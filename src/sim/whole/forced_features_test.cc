@@ -70,7 +70,7 @@ TEST(ForcedFeature, Tiering) {
 }
 
 TEST(ForcedFeature, PowerLoss) {
-  expect_outages(1, 20);
+  expect_outages(1, 12);
 }
 
 TEST(ForcedFeature, PowerLossAtSampledDiskCalls) {
@@ -99,7 +99,7 @@ TEST(SlowForcedFeature, Tiering) {
 }
 
 TEST(SlowForcedFeature, PowerLoss) {
-  expect_outages(21, 50);
+  expect_outages(13, 58);
 }
 
 TEST(SlowForcedFeature, PowerLossAtSampledDiskCalls) {
