@@ -19,10 +19,10 @@ void ControlWatch::tick() {
   const int unanswered = unanswered_ticks_++;
   if (unanswered == 0) {
     is_deserted_ = has_hung_up_ = false;
-    runtime_.control_lane().post([this] { unanswered_ticks_ = 0; });
-  } else if (asked_lanes_ == 0 && !has_hung_up_ && !is_deserted_) {
+    runtime_.control_lane().post([this] { respond(); });
+  } else if (stalled_ticks_ == 0 && asked_lanes_ == 0 && !has_hung_up_ && !is_deserted_) {
     ask_data_lanes();
-  } else if (unanswered >= degraded_deadline() / kTick) {
+  } else if (unanswered + stalled_ticks_ >= degraded_deadline() / kTick) {
     if (!std::exchange(has_hung_up_, true))
       runtime_.logger().warn("server",
                              "closing all client connections, because the control lane is blocked. Check the "
@@ -31,6 +31,13 @@ void ControlWatch::tick() {
   }
   // Clients that come back must not wait for a handshake.
   timer_ = runtime_.admin_lane().after(has_hung_up_ ? kTick / 10 : kTick, [this] { tick(); });
+}
+
+void ControlWatch::respond() {
+  bool is_stalled = false;
+  for (size_t i = 0; i < partitions_->lanes(); ++i) is_stalled |= runtime_.stall_watch()->is_stalled(i);
+  stalled_ticks_ = is_stalled ? stalled_ticks_ + 1 : 0;
+  unanswered_ticks_ = 0;
 }
 
 void ControlWatch::ask_data_lanes() {

@@ -17,10 +17,12 @@ class ControlWatch {
 
  private:
   void tick();
+  void respond();  // on the control lane
   void ask_data_lanes();
 
   io::Runtime& runtime_;
   std::atomic<int> unanswered_ticks_{0};  // not the time, so that a pause of the whole process does not count
+  std::atomic<int> stalled_ticks_{0};     // of some data lane, while the control lane still ran
   Partitions* partitions_ = nullptr;
   Duration fetch_wait_{};
   std::atomic<size_t> asked_lanes_{0};
