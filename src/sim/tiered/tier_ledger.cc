@@ -250,8 +250,11 @@ void TierLedger::check_state(const TopicPartition& id, BrokerId broker, const Lo
   for (const auto& [producer, expected] : producers) {
     if (expected.last_offset < start || shadow.damaged_end() > 0) continue;  // Allowance::kForgottenBatch
     const ProducerEntry* entry = log.producers().find(ProducerId(producer));
-    if (!entry && cluster_.plan().damage && expected.last_offset < shadow.start()) {
-      allow(clients_.rare, Allowance::kForgottenBatch);  // the snapshot may have been damaged
+    const bool is_behind =
+        !entry || (entry->last_batch() && entry->last_batch()->last_offset.value < expected.last_offset &&
+                   entry->transaction_start.value == expected.transaction_start);
+    if (is_behind && cluster_.plan().damage && expected.last_offset < shadow.start()) {
+      allow(clients_.rare, Allowance::kForgottenBatch);  // or the replica that wrote the snapshot has
       continue;
     }
     if (!entry || !entry->last_batch() || entry->last_batch()->last_offset.value != expected.last_offset ||
