@@ -84,7 +84,7 @@ class DamageWorkload final : public Workload {
     return read_stored_log(node.machine->disk(), raft_directory(cluster_.plan().metadata_dir()));
   }
 
-  // Any batch that is committed, and that every voter has.
+  // Any batch that is committed, and that the node and every voter have applied.
   void damage_metadata_log() {
     Node& node = any_node();
     StoredLog log = metadata_log_of(node);
@@ -94,6 +94,11 @@ class DamageWorkload final : public Workload {
         last = std::min(last, voter.running() && voter.process().inside().follower
                                   ? voter.process().inside().follower->replay().image().offset().value
                                   : -1);
+    // Bytes that wait for their sync would stop the node, as a lost write.
+    if (node.running()) {
+      const MetadataFollower* follower = node.process().inside().follower;
+      last = std::min(last, follower ? follower->replay().image().offset().value : -1);
+    }
     std::erase_if(log.batches, [last](const StoredBatch& batch) { return batch.last > last; });
     if (log.batches.empty() || !log.flaw.empty()) return;
     const StoredBatch& batch =
