@@ -66,6 +66,20 @@ bool CleanElection::lacks_witness() const {
          });
 }
 
+// With slack, a member may lag, so it confirms nothing. The reports must still suffice if one unconfirmed log is an old copy.
+bool CleanElection::lacks_spare_member() const {
+  int reports = 0;
+  bool has_unconfirmed = false;
+  for (const ComparedReplica& r : replicas_) {
+    if (!r.member || !r.report || !r.kept_log) continue;
+    if (r.id == partition_.last_leader && partition_.is_clean_member(r.id) && !r.log().unconfirmed)
+      return false;
+    ++reports;
+    has_unconfirmed |= r.log().unconfirmed;
+  }
+  return partition_.slack > 0 && has_unconfirmed && reports < partition_.slack + 2;
+}
+
 std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
   std::vector<const ComparedReplica*> awaited;
   if (!candidate_) return awaited;
@@ -73,12 +87,13 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
   const bool awaits_active =
       waited < view_.options.session_timeout && (relies_on_claim() || !partition_.in_conflict.empty());
   const bool awaits_absent = waited < view_.options.unclean_recovery_timeout && lacks_witness();
+  const bool awaits_members = waited < view_.options.unclean_recovery_timeout && lacks_spare_member();
   const bool is_accused = partition_.is_clean_member(partition_.last_leader);
   for (const ComparedReplica& r : replicas_) {
     const bool accuses =
         is_accused && partition_.in_conflict.contains(r.id) && partition_.is_clean_member(r.id);
     if (r.report ? r.support > candidate_->support && is_as_complete(r)
-                 : accuses || awaits_absent || (awaits_active && r.electable))
+                 : accuses || awaits_absent || (awaits_members && r.member) || (awaits_active && r.electable))
       awaited.push_back(&r);
   }
   return awaited;
