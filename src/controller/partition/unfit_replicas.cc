@@ -62,14 +62,26 @@ bool is_too_full_to_follow(const ControllerView& view, const TopicImage& topic,
          is_fuller_than_isr(view, topic, partition, replica);
 }
 
+// A replica that still fetches also has the latest acks=1 records.
+bool misses_leader_unlike_others(const ControllerView& view, const PartitionRegistration& partition,
+                                 BrokerId replica) {
+  return view.degraded && view.is_degraded(partition.leader) &&
+         view.degraded->misses(replica, partition.leader) &&
+         std::ranges::any_of(partition.isr.raw(), [&](int32_t id) {
+           return view.degraded->is_sound(BrokerId(id)) &&
+                  !view.degraded->misses(BrokerId(id), partition.leader);
+         });
+}
+
 bool is_less_healthy(const ControllerView& view, const TopicImage& topic, PartitionId index,
                      const PartitionRegistration& partition, BrokerId replica) {
+  if (!view.degraded) return is_fuller_than_isr(view, topic, partition, replica);
   // As a follower that the ISR cannot do without, a leader that only cannot fetch would stop the partition.
-  const bool has_trouble =
-      replica == partition.leader
-          ? view.is_degraded(replica) && !view.degraded->leads_well(replica)
-          : view.is_degraded(replica) || (view.degraded && view.degraded->was_stalled(replica));
-  return (has_trouble && count_sound(view, {topic.id, index}, partition, replica) > 0) ||
+  const bool has_trouble = replica == partition.leader
+                               ? view.is_degraded(replica) && !view.degraded->leads_well(replica)
+                               : view.is_degraded(replica) || view.degraded->was_stalled(replica);
+  return misses_leader_unlike_others(view, partition, replica) ||
+         (has_trouble && count_sound(view, {topic.id, index}, partition, replica) > 0) ||
          is_fuller_than_isr(view, topic, partition, replica);
 }
 

@@ -56,7 +56,7 @@ std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
     return b.heard > now - deadline / 2 && b.steady_since <= now - deadline;
   };
   const Broker& broker = brokers_.at(id);
-  if (!is_steady(broker)) return {};
+  if (!is_steady(broker) || broker.stalled_at == now) return {};  // a stall has a verdict of its own
   const auto witnesses = witnesses_against(id, now);
   if (witnesses.size() >= 2)
     return fmt::format("brokers {} cannot fetch from it", fmt::join(witnesses, ", "));
@@ -81,6 +81,11 @@ std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
 
 bool DegradedBrokers::Broker::misses(BrokerId leader) const {
   return std::ranges::any_of(silent, [&](const auto& each) { return each.broker_id == leader.value; });
+}
+
+bool DegradedBrokers::misses(BrokerId follower, BrokerId leader) const {
+  const auto at = brokers_.find(follower);
+  return at != brokers_.end() && at->second.misses(leader);
 }
 
 bool DegradedBrokers::leads_well(BrokerId id) const {

@@ -39,6 +39,7 @@ class DegradedBrokers {
   bool was_stalled(BrokerId id) const;              // lately, however briefly
   bool is_reached(BrokerId id, Instant now) const;  // by some follower
   bool leads_well(BrokerId id) const;               // even if it cannot follow
+  bool misses(BrokerId follower, BrokerId leader) const;
 
  private:
   struct Broker {

@@ -63,3 +63,11 @@ def test_healing_gives_up_a_target_that_cannot_copy(context):
            "--set", "auto.heal.disk.percent=100")
     cluster.wait_for("t", lambda p: sorted(p["isr_nodes"]) == [1, 2, 5], "replicas on broker 5")
     assert "that broker is degraded" in cluster.brokers[1].log.read_text()
+
+
+def test_the_replica_that_still_fetches_succeeds_an_end_of_a_broken_link(context):
+    cluster = hosts(context, 3).start()
+    create_topic(cluster, "t", "2:3:1,3:2:1")
+    cut_off(cluster, 2, [3])
+    moved = cluster.wait_for("t", lambda p: len(p["isr_nodes"]) == 2, "smaller ISRs", 25, [1])
+    assert 1 in {partition["leader_id"] for partition in moved.values()}
