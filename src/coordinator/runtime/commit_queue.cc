@@ -32,6 +32,8 @@ void CommitQueue::close() {
 // The partition is in the middle of a call, so callbacks have to run in a later task.
 void CommitQueue::on_growth() {
   if (entries_.empty()) return;
+  if (partition_->role().is_cut_off())  // their clients should look for the next coordinator
+    for (Entry& entry : entries_) entry.deadline = lane_.clock().now();
   lane_.post([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->release();
   });

@@ -86,6 +86,7 @@ void CutOffWatch::send_rule(size_t index) {
     lane.for_each([&](const std::shared_ptr<Partition>& partition) {
       const bool cut_off = rule(*partition);
       partition->role().set_cut_off(cut_off);
+      if (cut_off) partition->verifier().abandon_waits();
       const std::optional<Leader>& leader = partition->role().leader();
       (leader ? counts.has_cut_leader : counts.has_cut_follower) |= cut_off;
       counts.has_linked |=

@@ -44,6 +44,7 @@ ports::AppendOutcome unverified_outcome(ErrorCode error, const AppendCall& call)
 bool AppendVerifier::needs_verification(ProducerIdAndEpoch producer, AddMode mode) const {
   if (owner_.repairing())
     return false;  // a client's batch waits in drain_unverified(), a coordinator's is refused
+  if (role_.is_cut_off()) return false;  // the batch is refused
   if (!host_.verify_transaction || role_.check_leader(kNoLeaderEpoch) != ErrorCode::kNone) return false;
   if (mode == AddMode::kVerify && !owner_.options().log.transaction_partition_verification) return false;
   const ProducerEntry* known = log().producers().find(producer.id);

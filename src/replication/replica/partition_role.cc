@@ -80,6 +80,7 @@ void PartitionRole::set_cut_off(bool cut_off) {
   if (std::exchange(is_cut_off_, cut_off) || !cut_off) return;
   abandon_waits();
   watches_.wake_consumers();
+  watches_.tell_listeners();
 }
 
 ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {

@@ -1,6 +1,8 @@
 """Links that are cut while all nodes run, with default timeouts (docs/operate/recover.md#degraded-brokers)."""
+import concurrent.futures
+
 import pytest
-from compat.copies.records import write
+from compat.copies.records import served, write
 from harness import rdkafka
 from harness.commands import moldau, moldau_json
 from harness.half_dead import create_topic, cut_off, hosts, wait_until_out
@@ -71,3 +73,22 @@ def test_the_replica_that_still_fetches_succeeds_an_end_of_a_broken_link(context
     cut_off(cluster, 2, [3])
     moved = cluster.wait_for("t", lambda p: len(p["isr_nodes"]) == 2, "smaller ISRs", 25, [1])
     assert 1 in {partition["leader_id"] for partition in moved.values()}
+
+
+def test_transactions_leave_a_broker_that_is_cut_off_before_any_request_times_out(context):
+    cluster = hosts(context, 3, overrides={"transaction.state.log.num.partitions": "3", "transaction.state.log.replication.factor": "3",
+                                           "request.timeout.ms": "120000"}).start()
+    create_topic(cluster, "t", "2:3:1")
+    producers = [rdkafka.producer(cluster, transactional_id=name) for name in "abc"]  # one for each coordinator
+
+    def commit(producer):
+        producer.begin_transaction()
+        producer.produce("t", b"x")
+        producer.commit_transaction(28)
+    for producer in producers:
+        producer.init_transactions(30)
+        commit(producer)
+    cut_off(cluster, 2, [1, 3])
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(commit, producers))
+    wait_until(lambda: len(served(cluster, "t")) == 6, 30, "six committed records")
