@@ -28,6 +28,15 @@ def _free_net():
 
 
 @functools.cache
+def _keep_local(net):
+    """A client may outlive its network. Until this process has ended, its packets must not take the default route."""
+    route = ["unreachable", f"{net}.0/24", "metric", str(os.getpid())]
+    _ip("route", "replace", *route)
+    return subprocess.Popen(["sh", "-c", 'read line; ip route del "$@"', "sh", *route], stdin=os.pipe()[0],
+                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+
+
+@functools.cache
 def why_not():
     """Why no network can be made here; None: one can."""
     try:
@@ -47,6 +56,7 @@ class Network:
         self.links = {n: f"mv{tag}{n}"[:15] for n in self.spaces}
         self.net, self._claim = _free_net()
         try:
+            _keep_local(self.net)
             _ip("link", "add", self.bridge, "type", "bridge")
             _ip("addr", "add", f"{self.net}.254/24", "dev", self.bridge)
             _ip("link", "set", self.bridge, "up")
