@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/access.h"
+#include "api/cluster/outdated_lookups.h"
 #include "api/data/current_leader.h"
 #include "api/data/fetch_topics.h"
 #include "api/services.h"
@@ -403,7 +404,8 @@ void answer(Fetch& fetch) {
     is_news(*position, {.error = position->refusal});
     add_partition(response, *position->key, 0) = refused_data(position->key->partition, position->refusal);
   }
-  if (fetch.call.version() >= 16) add_leaders(fetch, fetch.services.image(fetch.lane), response);
+  if (fetch.call.version() >= 16 && !is_cut_off(fetch.services))
+    add_leaders(fetch, fetch.services.image(fetch.lane), response);
   keep_session(fetch, response);
   fetch.call.reply(response, std::move(ranges));
 }

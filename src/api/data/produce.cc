@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "api/access.h"
+#include "api/cluster/outdated_lookups.h"
 #include "api/data/current_leader.h"
 #include "api/data/requested_acks.h"
 #include "api/services.h"
@@ -202,7 +203,7 @@ void answer_nothing(Call& call, const PendingProduce& pending) {
 void finish(Services& services, Call& call, PendingProduce& pending, int16_t acks) {
   if (acks == 0) return answer_nothing(call, pending);
   ProduceResponse response = put_together(pending);
-  if (call.version() >= 10)
+  if (call.version() >= 10 && !is_cut_off(services))
     add_current_leaders(services.image(call.lane()), call.client().listener, response);
   call.reply(response);
 }
