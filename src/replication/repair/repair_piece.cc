@@ -32,12 +32,16 @@ bool has_own_lineage(const RepairTarget& target, const RepairSource& source, con
                      const BatchFrame& batch) {
   const auto own = target.epochs.epoch_for_offset(batch.last_offset);
   if (own == batch.leader_epoch) return true;
+  const auto entries = target.epochs.entries();
+  const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
+  // The damage may hide where the next epoch began. Both logs followed its leader, so they agree on its earlier batches.
+  if (source.serves_repairs && next != entries.end() && next->start <= target.range.end &&
+      next->epoch == batch.leader_epoch)
+    return true;
   if (!source.in_sync || batch.last_offset >= std::min(target.high_watermark, copy.high_watermark))
     return false;
   if (!own || batch.leader_epoch == kNoLeaderEpoch) return true;
   // This log may never have seen the first batches of an epoch, because of compaction or of the damage itself.
-  const auto entries = target.epochs.entries();
-  const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
   if (!source.serves_repairs || !source.both_in_sync) return false;
   // Recovery can only guess where an epoch begins among damaged batches.
   if (batch.leader_epoch < *own) return std::prev(next)->start >= target.range.first;

@@ -74,6 +74,13 @@ TEST_F(RepairPieceTest, InSyncCopyCorrectsAnEpochThatBeginsInTheDamage) {
   EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
 }
 
+TEST_F(RepairPieceTest, TheEpochThatFollowsTheDamageNeedsNoInSyncCopy) {
+  epochs_.assign(LeaderEpoch(5), target_.range.end);
+  source_.in_sync = source_.both_in_sync = false;
+  EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 5)).end, Offset(13));
+  EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 4)).end, Offset(12));
+}
+
 TEST_F(RepairPieceTest, BatchesWithoutEpochMustBeCommitted) {
   copy_.high_watermark = Offset(12);
   EXPECT_EQ(plan(batches({10, 11, 12}, {}, -1)).end, Offset(12));
