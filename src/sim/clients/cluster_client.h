@@ -41,10 +41,12 @@ class ClusterClient : public std::enable_shared_from_this<ClusterClient> {
   template <class Request, class OnReply>
   void call(const Request& request, int16_t version, OnReply on_reply) {
     const auto timer = std::make_shared<io::Timer>();
-    *timer = world_.lane.after(kClientPatience, [weak = weak_from_this(), attempt = attempt_, at = at_] {
+    *timer = world_.lane.after(kClientPatience, [weak = weak_from_this(), attempt = attempt_, at = at_,
+                                                 sent = world_.lane.clock().now()] {
       const auto self = weak.lock();
       if (!self || attempt != self->attempt_) return;
-      if (self->world_.was_well(at, kClientPatience)) self->unanswered(at, Request::kName);
+      if (self->world_.was_well(at, self->world_.lane.clock().now() - sent))
+        self->unanswered(at, Request::kName);
       self->silent_ = at;
       self->lose();
     });
