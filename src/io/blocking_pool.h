@@ -18,7 +18,10 @@ class BlockingPool {
   // overlap and finish in any order; whoever needs an order starts the second in the first one's `done`.
   virtual void run(Lane& back, Task work, Task done) = 0;
 
-  // The same for work that returns a value, which `done` receives.
+  // For short calls that requests wait for. They do not queue behind this pool's syncs.
+  virtual BlockingPool& express() { return *this; }
+
+  // Like run(), for work that returns a value, which `done` receives.
   template <class Work, class Done>
   void call(Lane& back, Work work, Done done) {
     auto value = std::make_shared<std::optional<std::invoke_result_t<Work&>>>();

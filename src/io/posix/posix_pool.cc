@@ -28,6 +28,13 @@ bool PosixPool::try_run(Lane& back, Task work, Task done) {
   return true;
 }
 
+BlockingPool& PosixPool::express() {
+  const std::lock_guard lock(mutex_);
+  if (finishing_) return *this;
+  if (!express_) express_ = std::make_unique<PosixPool>(name_ + "x", most_threads_, prepare_thread_);
+  return *express_;
+}
+
 void PosixPool::serve(int number) {
   name_thread(name_ + "-" + std::to_string(number));
   use_every_cpu();  // made by a lane's thread, it would stay on that lane's core
@@ -60,6 +67,7 @@ void PosixPool::finish() {
     wanted_.notify_all();
   }
   for (std::thread& thread : threads) thread.join();
+  if (express_) express_->finish();
 }
 
 }  // namespace moldau::io

@@ -5,6 +5,7 @@
 #pragma once
 #include <condition_variable>
 #include <deque>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -23,6 +24,7 @@ class PosixPool final : public BlockingPool {
   void run(Lane& back, Task work, Task done) override;
   // Like run(). False if the pool has no thread and the system refuses one; it then drops both.
   bool try_run(Lane& back, Task work, Task done);
+  BlockingPool& express() override;
   // Does what was given so far, then joins the threads. Not from one of them.
   void finish();
 
@@ -43,6 +45,7 @@ class PosixPool final : public BlockingPool {
   int free_ = 0;
   bool finishing_ = false;
   std::vector<std::thread> threads_;
+  std::unique_ptr<PosixPool> express_;
 };
 
 }  // namespace moldau::io

@@ -112,13 +112,14 @@ void LogOwner::open_files(Done done) {
   open_callers_.push_back(std::move(done));
   if (open_callers_.size() > 1) return;
   ASSERT(log_->pending_open());
-  run([work = log_->pending_open()] { work->run(); },
-      [this] {
+  begin_task();
+  pool_->express().run(
+      lane_, [work = log_->pending_open()] { work->run(); }, finishing([this] {
         const Offset active = log_->active_base();
         const Status status = log_->complete_open(lane_.clock().wall_ms());
         complete_all(std::exchange(open_callers_, {}), status);
         if (log_->active_base() != active) flush();
-      });
+      }));
 }
 
 // Makes the transitions that wait for the last task.

@@ -200,3 +200,15 @@ def test_a_demoted_broker_leads_only_if_no_other_can(context):
     moldau(second, "broker", "promote", "1")
     moldau(second, "elect", "preferred", "t")
     write(first, "t", b"z")
+
+
+def test_a_segment_rolls_while_flushes_occupy_the_pool(context):
+    broker = context.new_broker({"log.segment.bytes": str(1 << 20)})
+    disk = StalledDisk(broker, broker.data / "t-")
+    create_unreplicated(broker.start(), "t", 24)
+    for partition in range(24):
+        write(broker, "t", bytes(600_000), partition=partition)
+    with disk.stalled(syncs_only=True):
+        for partition in range(24):
+            write(broker, "t", bytes(600_000), partition=partition)
+        assert len(list(broker.data.glob("t-*/*.log"))) == 48
