@@ -302,7 +302,7 @@ void BrokerSide::build_lifecycle() {
   });
   lifecycle_->on_registered(
       [this](bool claim_refused) { assignment_->verdicts().on_registered(claim_refused); });
-  parts_.disks.stalls().set_listener([this] {
+  parts_.disks.stalls().add_listener([this] {
     if (ready_) lifecycle_->heartbeat_soon();
   });
   await_clock_comparison(*partitions_);
@@ -323,8 +323,8 @@ void BrokerSide::on_disk_checked(const io::DiskReserve& disk) {
 }
 
 void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const {
-  const ControllerRegistration* controller =
-      parts_.follower.images().current(home_).controllers().find(parts_.storage.raft->leader().leader);
+  const ControllerRegistration* controller = parts_.follower.images().current(home_).controllers().find(
+      parts_.storage.raft->announced_leader().leader);
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
   if (controller && has_conflicts_version(controller->features)) {
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());

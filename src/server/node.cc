@@ -302,6 +302,10 @@ void Node::Core::watch_disks() {
     if (directory == options_.metadata_log_dir) return fail(error);
     if (broker_) broker_->disks().on_failed(directory, error);
   };
+  if (options_.boolean(kDetectionKey))
+    disks_.stalls().add_listener([this] {
+      storage_->raft->set_disk_stalled(disks_.stalls().directories().contains(options_.metadata_log_dir));
+    });
   disks_.start(options_.is_broker ? storage_->identity_options.log_dirs : std::vector<std::string>(),
                options_.metadata_log_dir, std::move(events));
 }
@@ -461,7 +465,7 @@ void Node::Core::stop() {
 
 // The next start recovers what was not closed.
 void Node::Core::limit_stop() {
-  disks_.stalls().set_listener([this, earliest = home_.clock().now() + kStalledDiskPatience] {
+  disks_.stalls().add_listener([this, earliest = home_.clock().now() + kStalledDiskPatience] {
     if (disks_.stalls().longest() >= kStalledDiskPatience && home_.clock().now() >= earliest)
       fail({ErrorCode::kKafkaStorageError, "the stop is not clean: " + disks_.stalls().describe()});
   });

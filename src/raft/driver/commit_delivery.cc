@@ -151,8 +151,14 @@ Status CommitDelivery::deliver_batch(const BatchHeader& batch, std::span<const B
 // ---- the leader
 
 // Another node's leadership is announced at once; this node's only after all records of earlier epochs are delivered.
+void CommitDelivery::set_heard_leader(LeaderAndEpoch leader) {
+  if (leader == heard_) return;
+  heard_ = std::move(leader);
+  announce_leader();
+}
+
 void CommitDelivery::announce_leader() {
-  const LeaderAndEpoch now = core_.leader();
+  const LeaderAndEpoch now = heard_.leader != kNoBroker ? heard_ : core_.leader();
   const bool own = now.leader == core_.options.node_id;
   if (own && (delivered_ <= epoch_start_ || !core_.leads_in(now.epoch) || log_.end().epoch != now.epoch)) {
     if (announced_.leader != kNoBroker && announced_ != now) announce({kNoBroker, now.epoch, {}});

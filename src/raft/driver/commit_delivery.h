@@ -29,6 +29,8 @@ class CommitDelivery {
   // This node leads a new epoch, whose first record gets this offset.
   void begin_epoch(Offset start) { epoch_start_ = start; }
   void announce_leader();
+  // A paused node cannot store a new epoch, but its heartbeats must find that leader.
+  void set_heard_leader(LeaderAndEpoch leader);
 
  private:
   enum class State : uint8_t { kIdle, kSnapshotDue, kLoadingSnapshot, kReading };
@@ -53,6 +55,7 @@ class CommitDelivery {
   Offset delivered_;
   Offset epoch_start_{0};
   LeaderAndEpoch announced_;  // what the listeners believe
+  LeaderAndEpoch heard_;
 };
 
 }  // namespace moldau

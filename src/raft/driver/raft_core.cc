@@ -96,15 +96,20 @@ void RaftCore::resume_input() {
 }
 
 void RaftCore::finish_input() {
-  input_ = Input::kNone;
-  if (inputs_.empty() || ended()) return;
+  input_ = wants_pause_ ? Input::kPaused : Input::kNone;
+  if (inputs_.empty() || ended() || paused()) return;
   io::Task input = std::move(inputs_.front());
   inputs_.pop_front();
   enter(std::move(input));
 }
 
+void RaftCore::set_paused(bool paused) {
+  wants_pause_ = paused;
+  if (input_ == Input::kNone || input_ == Input::kPaused) finish_input();
+}
+
 void RaftCore::when_settled(io::Task task) {
-  if (input_ != Input::kNone && !ended()) return inputs_.push_back(std::move(task));
+  if (input_ != Input::kNone && !paused() && !ended()) return inputs_.push_back(std::move(task));
   task();
 }
 

@@ -73,6 +73,9 @@ class RaftCore {
   void suspend_input() { input_ = Input::kSuspended; }
   void resume_input();
   void finish_input();
+  // Between two inputs: no further one runs, so the lane writes nothing to the log.
+  void set_paused(bool paused);
+  bool paused() const { return input_ == Input::kPaused; }
   bool settled() const { return input_ == Input::kNone && inputs_.empty(); }
   void when_settled(io::Task task);
 
@@ -96,13 +99,14 @@ class RaftCore {
   void retry_or_fault(const Error& error, io::Task again);
 
  private:
-  enum class Input : uint8_t { kNone, kRunning, kSuspended };
+  enum class Input : uint8_t { kNone, kRunning, kSuspended, kPaused };
 
   std::function<void()> perform_;
   std::function<void(const Error&)> on_fault_;
   bool started_ = false;
   bool faulted_ = false;
   bool stopping_ = false;
+  bool wants_pause_ = false;
   Input input_ = Input::kNone;
   std::deque<io::Task> inputs_;
   int pool_tasks_ = 0;

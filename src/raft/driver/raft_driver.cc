@@ -106,6 +106,22 @@ void RaftDriver::stop(io::Task done) {
   }));
 }
 
+void RaftDriver::set_disk_stalled(bool stalled) {
+  if (quorum().role() == Quorum::Role::kLeader && quorum().voters().size() == 1) stalled = false;
+  if (std::exchange(is_disk_stalled_, stalled) == stalled || !core_.running()) return;
+  core_.log(io::Level::kWarn, stalled ? "pausing the metadata log, because its disk does not respond"
+                                      : "resuming the metadata log");
+  if (!stalled) {
+    delivery_.set_heard_leader({});
+    return core_.set_paused(false);
+  }
+  core_.enter([this] {
+    if (!is_disk_stalled_) return;
+    core_.quorum.resign(core_.now());
+    core_.set_paused(true);
+  });
+}
+
 const std::vector<VoterEndpoint>& RaftDriver::leader_endpoints() const {
   static const std::vector<VoterEndpoint> kUnknown;
   if (quorum().role() != Quorum::Role::kLeader) return quorum().leader_endpoints();
@@ -238,7 +254,16 @@ Status RaftDriver::raise_kraft_version(LeaderEpoch epoch, int16_t version, bool 
 
 // ---- other nodes' requests
 
+template <class Response>
+Response RaftDriver::unavailable() const {
+  Response response;
+  response.error = ErrorCode::kBrokerNotAvailable;
+  response.leader = {kNoBroker, quorum().epoch()};
+  return response;
+}
+
 void RaftDriver::vote(const VoteRequest& request, std::function<void(VoteResponse)> done) {
+  if (is_disk_stalled_) return done(unavailable<VoteResponse>());
   core_.enter([this, request, done = std::move(done)]() mutable {
     responses_.push_back(
         [done = std::move(done), response = core_.quorum.on_vote(request, core_.now())] { done(response); });
@@ -247,6 +272,14 @@ void RaftDriver::vote(const VoteRequest& request, std::function<void(VoteRespons
 
 void RaftDriver::begin_epoch(const EpochLeader& leader, std::vector<VoterEndpoint> endpoints,
                              std::function<void(EpochResponse)> done) {
+  if (is_disk_stalled_) {
+    if (!endpoints.empty() && leader.leader != options().node_id &&
+        leader.epoch >= delivery_.announced().epoch) {
+      const VoterEndpoint& at = preferred_endpoint(endpoints, options().listener);
+      delivery_.set_heard_leader({leader.leader, leader.epoch, io::Endpoint{at.host, at.port}});
+    }
+    return done(unavailable<EpochResponse>());
+  }
   core_.enter([this, leader, endpoints = std::move(endpoints), done = std::move(done)]() mutable {
     responses_.push_back([done = std::move(done), response = core_.quorum.on_begin_epoch(
                                                       leader, endpoints, core_.now())] { done(response); });
@@ -255,6 +288,7 @@ void RaftDriver::begin_epoch(const EpochLeader& leader, std::vector<VoterEndpoin
 
 void RaftDriver::end_epoch(const EpochLeader& leader, std::vector<ReplicaKey> successors,
                            std::function<void(EpochResponse)> done) {
+  if (is_disk_stalled_) return done(unavailable<EpochResponse>());
   core_.enter([this, leader, successors = std::move(successors), done = std::move(done)]() mutable {
     responses_.push_back([done = std::move(done), response = core_.quorum.on_end_epoch(
                                                       leader, successors, core_.now())] { done(response); });

@@ -69,10 +69,15 @@ class RaftDriver {
   // The leader gives up its epoch. It may stand again after a pause.
   void resign(LeaderEpoch epoch, const std::string& why) { core_.resign(epoch, why); }
 
+  // A write to a stalled disk would block the lane, and with it heartbeats, the admin port and a stop. So the node resigns and
+  // sits out until the disk responds, unless it is the only voter.
+  void set_disk_stalled(bool stalled);
+
   // ---- for everyone
 
   // Who leads, as the quorum knows; listeners may hear of it later.
   LeaderAndEpoch leader() const { return core_.leader(); }
+  const LeaderAndEpoch& announced_leader() const { return delivery_.announced(); }
   const std::vector<VoterEndpoint>& leader_endpoints() const;
   const Quorum& quorum() const { return core_.quorum; }
   const RaftOptions& options() const { return core_.options; }
@@ -169,6 +174,8 @@ class RaftDriver {
   void perform_rest(const QuorumOutput& out);
   void begin_epoch_in_log(const LeaderChange& change);
   void mark_log_restored();
+  template <class Response>
+  Response unavailable() const;
 
   RaftCore core_;
   RaftLog log_;
@@ -180,7 +187,8 @@ class RaftDriver {
   VoterChanger voter_changer_{core_, log_};
   VoterReporter voter_reporter_{core_, log_};
 
-  bool lost_log_;                    // until it has caught up: is_metadata_log_lost()
+  bool lost_log_;  // until it has caught up: is_metadata_log_lost()
+  bool is_disk_stalled_ = false;
   std::vector<io::Task> responses_;  // sent with the output of their input
   io::Timer wake_timer_;
 };

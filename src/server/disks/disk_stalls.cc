@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "io/stall_watch.h"
 #include "metadata/degraded_deadline.h"
@@ -40,13 +41,13 @@ void DiskStalls::set_checking(const io::DiskReserve& reserve, bool checking) {
 
 void DiskStalls::tick() {
   const Instant late = runtime_.clock().now() - kStallTick / 4;
-  const Duration before = longest();
   for (Disk& disk : disks_)
     disk.wait.tick(disk.reserve->has_open_call() || disk.checking_since < late, disk.reserve->ended_syncs());
   const io::StallWatch* watch = runtime_.stall_watch();
   for (size_t i = 0; i < lanes_.size(); ++i) lanes_[i].tick(watch->is_stalled(i), watch->stalls(i));
   timer_ = runtime_.control_lane().after(kStallTick, [this] { tick(); });
-  if (longest() != before && listener_) listener_();
+  if (std::exchange(has_stall_, longest() > Duration(0)) || has_stall_)
+    for (const auto& listener : listeners_) listener();
 }
 
 void DiskStalls::on_leaders_moved() {
@@ -69,6 +70,17 @@ Duration DiskStalls::longest() const {
   for (const Wait& lane : lanes_)
     if (lane.was_waiting) longest = std::max(longest, lane.lasts + io::StallWatch::kStalledAfter);
   return longest;
+}
+
+std::set<std::string> DiskStalls::directories() const {
+  std::set<std::string> stalled;
+  if (longest() < degraded_deadline() / 2) return stalled;
+  // The probes begin only with the stall. Later, a slow one of another disk must not count.
+  const Duration patience = longest() <= degraded_deadline() ? kStallTick * 3 / 4 : degraded_deadline() / 2;
+  for (const Disk& disk : disks_)
+    if (disk.wait.lasts > patience || disk.checking_since < runtime_.clock().now() - patience)
+      stalled.insert(disk.reserve->directory());
+  return stalled;
 }
 
 std::string DiskStalls::describe() const {

@@ -3,6 +3,8 @@
 // It counts its own ticks instead of reading the clock, so that a paused process does not blame its disks.
 #pragma once
 #include <functional>
+#include <list>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,13 +23,15 @@ class DiskStalls {
   }
   void ignore(const std::string& directory);                         // it is offline
   void set_checking(const io::DiskReserve& reserve, bool checking);  // DiskMonitor waits for its check
-  // Called after each tick that changes longest().
-  void set_listener(std::function<void()> listener) { listener_ = std::move(listener); }
+  // Called after each tick of a stall, and after its end.
+  void add_listener(std::function<void()> listener) { listeners_.push_back(std::move(listener)); }
 
   // Requests that wait for the disk hold their clients, so these are disconnected and find the new leaders.
   void on_leaders_moved();
 
   Duration longest() const;
+  // Known earlier than the verdict, whose records must not be written to them.
+  std::set<std::string> directories() const;
   // For health, as in "the disk of /data has not responded for 12 s". Empty below the deadline.
   std::string describe() const;
 
@@ -50,7 +54,8 @@ class DiskStalls {
   io::ReservingRuntime& runtime_;
   std::vector<Disk> disks_;
   std::vector<Wait> lanes_;
-  std::function<void()> listener_;
+  std::list<std::function<void()>> listeners_;
+  bool has_stall_ = false;  // at the last tick
   io::Timer timer_, hang_up_;
 };
 

@@ -9,6 +9,7 @@ from harness.bodies_admin import BROKER
 from harness.client import Closed, Connection
 from harness.cluster import Cluster, stalled
 from harness.commands import moldau, moldau_json
+from harness.half_dead import DEFAULT_TIMEOUTS, wait_until_out
 from harness.processes import run
 from harness.stalled_disk import StalledDisk
 from harness.topics import alter_configs, create, create_unreplicated
@@ -141,6 +142,7 @@ def test_a_broker_that_can_serve_no_connection_lets_its_clients_go(context, belo
     with Connection(cluster.brokers[1].port) as connection:
         connection.call("Metadata", 1, {"topics": []})
         with disk.stalled():
+            alter_configs(cluster.controller.port, "t", {"retention.ms": "-1"})
             with pytest.raises(Closed):
                 connection.call("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
             with pytest.raises((Closed, ConnectionError)):
@@ -212,3 +214,22 @@ def test_a_segment_rolls_while_flushes_occupy_the_pool(context):
         for partition in range(24):
             write(broker, "t", bytes(600_000), partition=partition)
         assert len(list(broker.data.glob("t-*/*.log"))) == 48
+
+
+@pytest.mark.full
+def test_an_active_controller_whose_disk_hangs_hands_over_and_still_reports(context):
+    cluster = Cluster(context, ["moldau"] * 3, None, DEFAULT_TIMEOUTS | PROPERTIES)
+    stalled_disks = {number: StalledDisk(node, node.data) for number, node in cluster.brokers.items()}
+    active = moldau_json(cluster.start().brokers[1], "controller status")["node_id"]
+    second, third = set(cluster.brokers) - {active}
+    hung, other = cluster.brokers[active], cluster.brokers[second]
+    create(cluster, "t", [active, second, third], configs=TWO_IN_SYNC)
+    records = write_many(hung, "t")
+    with stalled_disks[active].stalled(), unanswered_write(hung):
+        wait_until_out(cluster, "t", active, seen_by=second)
+        records.append(write(other, "t", b"later"))
+        assert [each["broker"] for each in moldau_json(other, "controller status")["degraded_brokers"]] == [active]
+        assert hung.process.terminate(40)[0] == 1
+    hung.start()
+    wait_for_isr(cluster, [1, 2, 3])
+    expect_kept(cluster, "t", records, intact=[1, 2, 3])
