@@ -9,6 +9,7 @@
 #include "controller/election/unclean_notice.h"
 #include "controller/state/demoted_brokers.h"
 #include "controller/state/plan_batches.h"
+#include "metadata/degraded_deadline.h"
 
 namespace moldau {
 namespace {
@@ -187,6 +188,12 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
   if ((verdict && !verdict->is_held) || std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full) ||
       (is_demoted(replay_.image(), id) && derived_.index().led_by(id) > 0))
     work_.review_unfit(id);
+  for (const auto& silent : heartbeat.silent_leaders)
+    if (options_.degradation_detection && silent.silent_ms >= to_ms(degraded_deadline()) &&
+        heartbeat.stalled_ms == 0 && !degraded_.is_reached(BrokerId(silent.broker_id), at) &&
+        sessions_.backdate(BrokerId(silent.broker_id),
+                           at - std::min(from_ms(silent.silent_ms), options_.session_timeout)))
+      watch_sessions();
   if (damage_.add(replay_.image(), heartbeat)) work_.review_reassignments();
   if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();
 }

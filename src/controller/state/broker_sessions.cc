@@ -14,18 +14,30 @@ void BrokerSessions::touch(BrokerId id, BrokerEpoch epoch, Instant now) {
   if (broker.heard) by_contact_.erase({*broker.heard, id});
   broker.heard = now;
   broker.epoch = epoch;
-  broker.inherited = false;
+  broker.inherited.reset();
   by_contact_.insert({now, id});
 }
 
 void BrokerSessions::inherit(BrokerId id, BrokerEpoch epoch, Instant now) {
   touch(id, epoch, now);
-  brokers_[id].inherited = true;
+  brokers_[id].inherited = now;
 }
 
 bool BrokerSessions::is_silent_since_failover(BrokerId id, Instant now) const {
   const Broker* broker = find(id);
-  return broker && broker->inherited && broker->heard && now - *broker->heard >= timeout_ / 2;
+  return broker && broker->inherited && broker->heard && now - *broker->inherited >= timeout_ / 2;
+}
+
+bool BrokerSessions::backdate(BrokerId id, Instant silent_since) {
+  const auto it = brokers_.find(id);
+  if (it == brokers_.end() || !it->second.inherited || !it->second.heard) return false;
+  Instant& heard = *it->second.heard;
+  const Instant begin = std::max(silent_since, *it->second.inherited - timeout_ / 2);
+  if (begin >= heard) return false;
+  by_contact_.erase({heard, id});
+  heard = begin;
+  by_contact_.insert({heard, id});
+  return true;
 }
 
 void BrokerSessions::forget(BrokerId id) {

@@ -28,6 +28,9 @@ class BrokerSessions {
   void inherit(BrokerId id, BrokerEpoch epoch, Instant now);
   // Half of an inherited session has passed without a heartbeat. A live broker finds a new controller sooner.
   bool is_silent_since_failover(BrokerId id, Instant now) const;
+  // Lets an inherited session begin when a witness last heard the broker, but leaves it half its time in this term.
+  // True if that has shortened it.
+  bool backdate(BrokerId id, Instant silent_since);
   void forget(BrokerId id);
   // Ends the session as if it had expired.
   void end(BrokerId id);
@@ -84,7 +87,7 @@ class BrokerSessions {
     Offset offset{-1};
     std::optional<Offset> shutdown_offset;
     bool leaving = false;
-    bool inherited = false;
+    std::optional<Instant> inherited;  // when, unless it was heard since
     std::vector<Disk> disks;
   };
   const Broker* find(BrokerId id) const;

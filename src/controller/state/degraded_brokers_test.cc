@@ -1,4 +1,5 @@
 #include "controller/state/degraded_brokers.h"
+#include "controller/state/broker_sessions.h"
 
 #include <gtest/gtest.h>
 
@@ -115,6 +116,19 @@ TEST_F(DegradedBrokersTest, TheFirstOfTwoWitnessesIsNotBlamed) {
   beats[4].reached_leaders = {1};
   run_for(10s);
   EXPECT_FALSE(is_degraded(2));
+}
+
+TEST(BrokerSessions, AWitnessShortensOnlyAnInheritedSessionAndByHalfAtMost) {
+  const BrokerId id(1);
+  const Instant failover = Instant() + 100s;
+  BrokerSessions sessions(10s);
+  sessions.inherit(id, BrokerEpoch(1), failover);
+  EXPECT_TRUE(sessions.backdate(id, failover - 3s));
+  EXPECT_EQ(sessions.next_expiry(), failover + 7s + Duration(1));
+  EXPECT_TRUE(sessions.backdate(id, failover - 30s));
+  EXPECT_EQ(sessions.next_expiry(), failover + 5s + Duration(1));
+  sessions.touch(id, BrokerEpoch(1), failover);
+  EXPECT_FALSE(sessions.backdate(id, failover - 3s));
 }
 
 }  // namespace
