@@ -64,6 +64,10 @@ class Log {
   int works_outstanding() const { return parts_.works.count; }
 
   const std::string& directory() const { return parts_.files.directory(); }
+  // The one of log.dirs that contains it.
+  std::string_view root_directory() const {
+    return std::string_view(directory()).substr(0, directory().rfind('/'));
+  }
   const LogOptions& options() const { return parts_.options; }
   void update_options(const LogOptions& options);  // gives up the remote part unless may_be_remote()
 

@@ -268,6 +268,9 @@ void BrokerSide::build_upkeep() {
                         [this] { assignment_->checkpoint([] {}); },
                         [this](const TopicPartition& id) { return assignment_->moves().is_moving(id); }},
       cleaner_options({options_.given}));
+  parts_.disks.stalls().add_listener([this, &stalls = parts_.disks.stalls()] {
+    cleaner_->set_stalled({stalls.directories(), stalls.lanes()});
+  });
 }
 
 void BrokerSide::build_lifecycle() {

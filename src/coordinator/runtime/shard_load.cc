@@ -15,18 +15,13 @@ namespace {
 constexpr Duration kRetryBackoff = std::chrono::milliseconds(500);
 constexpr int32_t kLookAheadBytes = 256 << 20;  // two of the largest batches
 
-// The entry of log.dirs that holds the log.
-std::string_view root_directory(const Log& log) {
-  return std::string_view(log.directory()).substr(0, log.directory().rfind('/'));
-}
-
 }  // namespace
 
 ShardLoad::ShardLoad(io::Runtime& runtime, io::Lane& lane, std::shared_ptr<Partition> partition,
                      std::unique_ptr<Shard> shard, int32_t buffer_bytes, Done done)
     : logger_(runtime.logger()),
       lane_(lane),
-      pool_(runtime.directory_pool(root_directory(partition->log()))),
+      pool_(runtime.directory_pool(partition->log().root_directory())),
       partition_(std::move(partition)),
       shard_(std::move(shard)),
       buffer_bytes_(buffer_bytes),

@@ -32,6 +32,19 @@ void LogCleaner::set_options(const LogCleanerOptions& options) {
   look();
 }
 
+void LogCleaner::set_stalled(Stalled stalled) {
+  if (stalled == stalled_) return;
+  stalled_ = std::move(stalled);
+  if (std::exchange(looking_, false) || !running_.empty()) look();
+}
+
+int LogCleaner::busy_threads() const {
+  return static_cast<int>(std::ranges::count_if(running_, [this](const auto& entry) {
+    return !stalled_.lanes.contains(entry.second.lane) &&
+           !stalled_.directories.contains(entry.second.directory);
+  }));
+}
+
 void LogCleaner::start() {
   stopped_ = false;
   pause();
@@ -52,9 +65,13 @@ void LogCleaner::pause() {
 
 void LogCleaner::look() {
   if (stopped_ || options_.threads <= 0 || std::exchange(looking_, true)) return;
+  std::vector<io::Lane*> askable = lanes_of(p_.partitions);
+  for (const size_t lane : stalled_.lanes) askable[lane] = &p_.lane;
   io::gather<std::vector<Candidate>>(
-      p_.lane, lanes_of(p_.partitions), [this](size_t lane, auto reply) { look_at(lane, reply); },
-      [this](std::vector<std::vector<Candidate>> lanes) {
+      p_.lane, askable,
+      [this, stalled = stalled_](size_t lane, auto reply) { look_at(lane, stalled, reply); },
+      [this, number = ++looks_](std::vector<std::vector<Candidate>> lanes) {
+        if (number != looks_) return;
         std::vector<Candidate> all;
         for (const auto& found : lanes) all.insert(all.end(), found.begin(), found.end());
         on_look(std::move(all));
@@ -62,17 +79,21 @@ void LogCleaner::look() {
 }
 
 // Retention first, then what there is to compact.
-void LogCleaner::look_at(size_t index, std::function<void(std::vector<Candidate>)> done) {
+void LogCleaner::look_at(size_t index, const Stalled& stalled,
+                         std::function<void(std::vector<Candidate>)> done) {
+  if (stalled.lanes.contains(index)) return done({});
   auto found = std::make_shared<std::vector<Candidate>>();
-  const auto visit = [index, found](Partition& partition, io::Task next) {
-    if (!partition.options().log.cleanup_compact) return next();
+  const auto visit = [index, found, stalled](Partition& partition, io::Task next) {
+    if (!partition.options().log.cleanup_compact || !partition.has_log()) return next();
+    const std::string directory(partition.log().root_directory());
+    if (stalled.directories.contains(directory)) return next();
     auto self = partition.shared_from_this();
-    partition.maintenance().retain([index, found, self, next = std::move(next)]() mutable {
-      self->maintenance().find_dirty(
-          [index, found, self, next = std::move(next)](std::optional<CleaningCandidate> dirty) mutable {
-            if (dirty) found->push_back({self->identity().id, index, *dirty});
-            next();
-          });
+    partition.maintenance().retain([index, found, self, directory, next = std::move(next)]() mutable {
+      self->maintenance().find_dirty([index, found, self, directory, next = std::move(next)](
+                                         std::optional<CleaningCandidate> dirty) mutable {
+        if (dirty) found->push_back({self->identity().id, index, *dirty, directory});
+        next();
+      });
     });
   };
   LaneWalk::start(p_.partitions.lane(index), visit,
@@ -85,7 +106,7 @@ void LogCleaner::on_look(std::vector<Candidate> candidates) {
   std::erase_if(candidates, [&](const Candidate& c) {
     return running_.contains(c.id) || fruitless_.contains(c.id) || p_.is_moving(c.id);
   });
-  while (static_cast<int>(running_.size()) < options_.threads) {
+  while (busy_threads() < options_.threads) {
     std::vector<CleaningCandidate> choice;
     for (const Candidate& c : candidates) choice.push_back(c.what);
     const auto dirtiest = choose_dirtiest(choice);
@@ -94,13 +115,13 @@ void LogCleaner::on_look(std::vector<Candidate> candidates) {
     candidates.erase(candidates.begin() + static_cast<ptrdiff_t>(*dirtiest));
     clean(chosen);
   }
-  if (running_.empty()) pause();
+  if (busy_threads() == 0) pause();
 }
 
 // ---- cleaning
 
 void LogCleaner::clean(const Candidate& candidate) {
-  running_.insert(candidate.id);
+  running_.emplace(candidate.id, candidate);
   const CleaningOptions how{{options_.dedupe_buffer_bytes / options_.threads, options_.buffer_load_factor},
                             secret_};
   PartitionLane& lane = p_.partitions.lane(candidate.lane);

@@ -8,6 +8,7 @@
 //                    cleaning -- one is done --> looking
 #pragma once
 #include <functional>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -41,6 +42,13 @@ class LogCleaner {
 
   // The rate applies to running compactions too, the buffer from the next one on.
   void set_options(const LogCleanerOptions& options);
+  struct Stalled {
+    std::set<std::string> directories;
+    std::set<size_t> lanes;
+    bool operator==(const Stalled&) const = default;
+  };
+  // Their logs are passed over, and their running compactions do not count towards `threads`.
+  void set_stalled(Stalled stalled);
   void start();
   // No further looks and cleanings; those that run are ended by their partitions' retirement.
   void stop();
@@ -50,10 +58,12 @@ class LogCleaner {
     TopicPartition id;
     size_t lane;
     CleaningCandidate what;
+    std::string directory;
   };
   void pause();
   void look();
-  void look_at(size_t lane, std::function<void(std::vector<Candidate>)> found);
+  void look_at(size_t lane, const Stalled& stalled, std::function<void(std::vector<Candidate>)> found);
+  int busy_threads() const;
   void on_look(std::vector<Candidate> candidates);
   void clean(const Candidate& candidate);
   void on_cleaned(const TopicPartition& id, bool something);
@@ -62,7 +72,9 @@ class LogCleaner {
   LogCleanerOptions options_;
   const std::shared_ptr<std::atomic<double>> rate_;  // of each compaction
   HashSecret secret_;
-  std::set<TopicPartition> running_;
+  std::map<TopicPartition, Candidate> running_;
+  Stalled stalled_;
+  uint64_t looks_ = 0;  // only the latest counts
   bool looking_ = false;
   bool stopped_ = true;
   bool progress_ = false;

@@ -291,5 +291,24 @@ TEST(LogCleaner, CompactAndDeleteTogether) {
   broker.with(id, [](Partition& p) { EXPECT_EQ(p.log().log_start(), Offset(200)); });
 }
 
+TEST(LogCleaner, ACompactionOnAStalledLaneHoldsUpNoOther) {
+  Broker broker(2);
+  const TopicPartition stuck = broker.add(0, compacted()), other = broker.add(1, compacted());
+  ASSERT_NE(broker.partitions->lane_of(stuck), broker.partitions->lane_of(other));
+  broker.fill(stuck, 3000, 10);
+  broker.start_cleaner({.bytes_per_second = 2000, .backoff_ms = 1});
+  broker.world.run_for(1s);
+  broker.fill(other, 100, 10);
+  const auto is_compacted = [&] {
+    broker.world.run_for(60s);
+    return broker.size(other) < 6000;
+  };
+  ASSERT_FALSE(is_compacted());
+  broker.on_lane(0, [&] { broker.cleaner->set_stalled({{"/data"}, {}}); });
+  ASSERT_FALSE(is_compacted());
+  broker.on_lane(0, [&] { broker.cleaner->set_stalled({{}, {broker.partitions->lane_of(stuck)}}); });
+  EXPECT_TRUE(is_compacted());
+}
+
 }  // namespace
 }  // namespace moldau

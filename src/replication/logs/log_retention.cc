@@ -34,8 +34,7 @@ void LogRetention::wait(Walk& walk, int64_t delay_ms) {
 void LogRetention::check(Walk& walk) {
   const auto visit = [directory = walk.directory](Partition& partition, io::Task next) {
     if (partition.options().log.cleanup_compact || !partition.has_log()) return next();
-    const std::string_view path = partition.log().directory();
-    if (path.substr(0, path.rfind('/')) != directory) return next();
+    if (partition.log().root_directory() != directory) return next();
     partition.maintenance().retain(std::move(next));
   };
   LaneWalk::start(partitions_.lane(walk.lane), visit,

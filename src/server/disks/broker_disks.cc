@@ -12,9 +12,7 @@ constexpr Duration kSizeSurveyInterval = std::chrono::seconds(30);
 constexpr ptrdiff_t kMaxReportedReplicas = 32;
 
 bool is_stored_in(const Partition& partition, std::string_view directory) {
-  if (!partition.has_log()) return false;
-  const std::string_view path = partition.log().directory();
-  return path.substr(0, path.rfind('/')) == directory;
+  return partition.has_log() && partition.log().root_directory() == directory;
 }
 
 // Without waiting for log.retention.check.interval.ms.

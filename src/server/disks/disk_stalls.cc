@@ -83,6 +83,13 @@ std::set<std::string> DiskStalls::directories() const {
   return stalled;
 }
 
+std::set<size_t> DiskStalls::lanes() const {
+  std::set<size_t> stalled;
+  for (size_t i = 0; i < lanes_.size(); ++i)
+    if (lanes_[i].lasts > Duration(0)) stalled.insert(i);
+  return stalled;
+}
+
 std::string DiskStalls::describe() const {
   if (longest() < degraded_deadline()) return {};
   const auto worst = std::ranges::max_element(disks_, {}, [](const Disk& disk) { return disk.wait.lasts; });

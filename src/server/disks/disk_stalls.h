@@ -32,6 +32,7 @@ class DiskStalls {
   Duration longest() const;
   // Known earlier than the verdict, whose records must not be written to them.
   std::set<std::string> directories() const;
+  std::set<size_t> lanes() const;  // those that are stalled
   // For health, as in "the disk of /data has not responded for 12 s". Empty below the deadline.
   std::string describe() const;
 
