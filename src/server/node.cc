@@ -44,6 +44,14 @@ constexpr std::string_view kStartLimit = "server.max.startup.time.ms";
 constexpr std::string_view kDetectionKey = "broker.degradation.detection.enable";
 constexpr Duration kProbeTimeout = std::chrono::seconds(5);
 
+std::vector<health::ReportedDegradation> degraded_by(const Controller& controller) {
+  std::vector<health::ReportedDegradation> degraded;
+  if (const auto status = controller.sample().degraded_brokers > 0 ? controller.status() : std::nullopt)
+    for (const auto& each : status->degraded)
+      degraded.push_back({each.id.value, each.cause, to_ms(each.lasts)});
+  return degraded;
+}
+
 std::vector<std::string> directories_with_reserve(const NodeOptions& options) {
   std::vector<std::string> directories = options.log_dirs;
   directories.push_back(options.metadata_log_dir);
@@ -388,6 +396,8 @@ void Node::Core::serve_controllers() {
       make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
   storage_service_->report_disks([this] { return disks_.online(); });
   storage_service_->report_stall([this] { return disks_.stalls().describe(); });
+  if (const Controller* own = controllers_->own())
+    storage_service_->report_degraded([own] { return degraded_by(*own); });
   if (broker_) {
     services_->is_cut_off = &broker_->is_cut_off();
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });

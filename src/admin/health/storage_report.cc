@@ -27,6 +27,12 @@ void report_members(ReportPart<ReportedLog> auto& log, const auto& member) {
   member("bytes", log.bytes);
   member("reason", log.reason);
 }
+void report_members(ReportPart<ReportedDegradation> auto& degraded, const auto& member) {
+  member("broker", degraded.broker);
+  member("cause", degraded.cause);
+  member("age_ms", degraded.age_ms);
+}
+
 void report_members(ReportPart<ReportedDisk> auto& disk, const auto& member) {
   member("path", disk.path);
   member("free_bytes", disk.free_bytes);
@@ -88,6 +94,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("holds", report.holds);
   member("remote_damage", report.remote_damage);
   member("stall", report.stall);
+  member("degraded", report.degraded);
 }
 
 template <class T>

@@ -42,6 +42,13 @@ struct ReportedLog {
   bool operator==(const ReportedLog&) const = default;
 };
 
+struct ReportedDegradation {
+  int32_t broker = -1;
+  std::string cause;
+  int64_t age_ms = 0;
+  bool operator==(const ReportedDegradation&) const = default;
+};
+
 struct ReportedDisk {
   std::string path;
   int64_t free_bytes = 0, reserve_bytes = 0;
@@ -84,6 +91,7 @@ struct StorageReport {
   std::vector<ReportedHold> holds = {};
   std::vector<ReportedDamage> remote_damage = {};  // `file` is the key of an object
   std::string stall = {};                          // a message, if a disk does not respond
+  std::vector<ReportedDegradation> degraded = {};  // only from the active controller
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

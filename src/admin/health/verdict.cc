@@ -86,6 +86,20 @@ void add_stalled_disks(Verdict& verdict, const ClusterState& state) {
   }
 }
 
+// A verdict outlasts its cause, so it counts only while it keeps a replica out.
+void add_degraded_brokers(Verdict& verdict, const ClusterState& state) {
+  for (const auto& [node, report] : state.storage)
+    for (const ReportedDegradation& degraded : report.degraded) {
+      const auto is_left_out = [&](const SurveyedPartition& p) {
+        return p.has_replica_on(degraded.broker) && std::ranges::count(p.isr, degraded.broker) == 0;
+      };
+      if (std::ranges::any_of(state.partitions, is_left_out))
+        verdict.reasons.push_back(
+            {"degraded_broker", fmt::format("broker {} has been degraded for {} s: {}", degraded.broker,
+                                            degraded.age_ms / 1000, degraded.cause)});
+    }
+}
+
 void add_full_disks(Verdict& verdict, const ClusterState& state) {
   for (const auto& [node, report] : state.storage)
     for (const ReportedDisk& disk : report.full_disks)
@@ -157,6 +171,7 @@ std::string why_voter_lags(const QuorumView& quorum, const QuorumMember& voter) 
 Verdict judge_health(const ClusterState& state) {
   Verdict verdict;
   add_stalled_disks(verdict, state);
+  add_degraded_brokers(verdict, state);
   for (const QuorumMember& member : state.quorum.members)
     if (member.is_voter && !member.caught_up)
       verdict.reasons.push_back({"lagging_voter", why_voter_lags(state.quorum, member)});

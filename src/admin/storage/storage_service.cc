@@ -231,6 +231,7 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
           std::unexpected(stall.empty() ? sampled.error() : Error{ErrorCode::kKafkaStorageError, stall}));
     health::StorageReport report = storage_report_of(*sampled, request);
     report.stall = stall;
+    if (degraded_) report.degraded = degraded_();
     report.scrub = {pass.id,          pass.finished,         pass.logs,     pass.total_logs,   pass.bytes,
                     pass.total_bytes, pass.damaged_segments, pass.failures, pass.first_failure};
     const auto image = parts_.image();

@@ -39,6 +39,8 @@ class StorageService final : public ports::StoragePort {
   using Disks = std::function<std::vector<const io::DiskReserve*>()>;
   void report_disks(Disks disks) { disks_ = std::move(disks); }
   void report_stall(std::function<std::string()> stall) { stall_ = std::move(stall); }
+  using Degraded = std::function<std::vector<health::ReportedDegradation>()>;
+  void report_degraded(Degraded degraded) { degraded_ = std::move(degraded); }
   using Messages = std::function<std::vector<std::string>()>;
   void report_dead_letters(Messages stuck) { stuck_dead_letters_ = std::move(stuck); }
   void report_replicas(Messages stuck) { stuck_replicas_ = std::move(stuck); }
@@ -73,6 +75,7 @@ class StorageService final : public ports::StoragePort {
   bool cleanup_paused_;
   Disks disks_;
   std::function<std::string()> stall_;
+  Degraded degraded_;
   Messages stuck_dead_letters_, stuck_replicas_;
   ports::TierSampler tier_;
   std::optional<Error> unavailable_;

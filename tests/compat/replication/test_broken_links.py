@@ -25,6 +25,7 @@ def test_a_follower_that_cannot_reach_its_leader_leaves_the_isr(context):
     create_topic(cluster, "t", "2:3:4")
     cut_off(cluster, 2, [4])
     assert wait_until_out(cluster, "t", 4)[0]["leader_id"] == 2
+    assert "it cannot fetch from broker 2" in moldau_json(cluster.brokers[1], "cluster health", code=1)["reasons"][0]["message"]
 
 
 def test_the_clients_of_a_leader_that_is_cut_off_find_the_new_one(context):
