@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/cluster/outdated_lookups.h"
 #include "api/data/current_leader.h"
 #include "api/throttling.h"
 #include "protocol/messages/share_acknowledge.h"
@@ -27,13 +28,15 @@ auto& add_share_result(Response& response, const TopicPartition& id, const Statu
 }
 
 template <class Response>
-void add_share_leaders(const ClusterImage& image, const Call& call, Response& response) {
+void add_share_leaders(const Services& services, Call& call, Response& response) {
+  const ClusterImage& image = services.image(call.lane());
   std::set<BrokerId> leaders;
   for (auto& topic : response.responses) {
     for (auto& data : topic.partitions) {
       if (!tells_leader(data.error_code)) continue;
       data.current_leader = {kNoBroker.value, kNoLeaderEpoch.value};  // the default would name broker 0
-      set_current_leader(image, {topic.topic_id, PartitionId(data.partition_index)}, data, leaders);
+      if (!is_cut_off(services))
+        set_current_leader(image, {topic.topic_id, PartitionId(data.partition_index)}, data, leaders);
     }
   }
   add_node_endpoints(image, call.client().listener, leaders, response);
@@ -66,7 +69,7 @@ void reply_to_share_fetch(Services& services, Call& call, SharePartitionResults 
       data.records = protocol::Records(Bytes(fetched.copy).first(length));
     }
   }
-  add_share_leaders(services.image(call.lane()), call, response);
+  add_share_leaders(services, call, response);
   if (call.quotas()) charge_share_fetch(call, bytes);
   call.reply(response, std::move(ranges));
 }
@@ -76,7 +79,7 @@ void reply_to_share_acknowledge(const Services& services, Call& call, const Shar
   protocol::ShareAcknowledgeResponse response;
   response.acquisition_lock_timeout_ms = lock_duration_ms;
   for (const auto& [id, result] : results) add_share_result(response, id, result.acknowledged);
-  add_share_leaders(services.image(call.lane()), call, response);
+  add_share_leaders(services, call, response);
   call.reply(response);
 }
 
