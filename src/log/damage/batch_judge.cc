@@ -1,6 +1,7 @@
 #include "log/damage/batch_judge.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace moldau {
 
@@ -115,9 +116,18 @@ bool BatchJudge::differs_from_history(const BatchFrame& frame) const {
 }
 
 bool BatchJudge::has_wrong_epoch(const BatchFrame& frame) const {
+  constexpr int32_t kMaxPlausibleStep = 64;  // below it, the third may be the one that was lowered
   const LeaderEpoch epoch = frame.leader_epoch;
   if (epoch.value < 0) return epoch != kNoLeaderEpoch;
   const LeaderEpoch second = waiting_.empty() ? kNoLeaderEpoch : waiting_[0].frame.leader_epoch;
+  // Two batches that agree prove nothing if the third returns to the epoch before them: the same bit is wrong in both.
+  if (epoch_.value >= 0 && epoch != epoch_ && second == epoch &&
+      waiting_.back().frame.leader_epoch == epoch_ &&
+      std::has_single_bit(static_cast<uint32_t>(epoch.value ^ epoch_.value)) &&
+      (frame.base_offset < rules_.epochs_end
+           ? differs_from_history(frame)
+           : epoch < epoch_ || epoch.value - epoch_.value > kMaxPlausibleStep))
+    return true;
   if (frame.base_offset < rules_.epochs_end)
     return differs_from_history(frame) && !(last_differed_ && epoch == epoch_) &&
            !(second == epoch && differs_from_history(waiting_[0].frame));

@@ -90,5 +90,19 @@ TEST(BatchJudge, DistrustsABaseOffsetThatAZeroedSectorHasLowered) {
   EXPECT_EQ(judge.ranges().front().end, Offset(5000));
 }
 
+TEST(BatchJudge, TheSameWrongBitInTwoNeighboursIsNoEpoch) {
+  BatchJudge judge({.epochs_end = Offset(0)}, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}};
+  for (const int32_t epoch : {1, 257, 257, 1, 1, 3}) {
+    batch.frame.base_offset = batch.frame.last_offset = Offset(batch.position / batch.frame.size);
+    batch.frame.leader_epoch = LeaderEpoch(epoch);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  EXPECT_EQ(judge.ranges().at(0).first, Offset(1));
+  EXPECT_EQ(judge.ranges().at(0).end, Offset(3));
+}
+
 }  // namespace
 }  // namespace moldau
