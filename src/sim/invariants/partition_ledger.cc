@@ -35,6 +35,8 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
     return false;
   }
   ReplicaSight& sight = replicas_[broker];
+  // A lagging broker creates its replica after a reassignment has removed it.
+  if (registration_ && !registration_->replicas.contains(broker)) sight.may_be_deleted = true;
   Log& log = partition.log();
   if (log.cleaning())
     cleaned_below_ = std::max(cleaned_below_, std::min(log.active_base().value, committed_end()));
