@@ -28,6 +28,10 @@ TEST(Avro, PrimitivesAreExact) {
   avro_of(R"("string")").expect_pair(R"("é\u001b")", "06c3a91b");
   EXPECT_HAS(avro_of(R"("int")").encode("2147483648"), "32-bit");
   EXPECT_HAS(avro_of(R"("float")").encode("1e39"), "expected a float");
+  EXPECT_HAS(avro_of(R"("float")").encode("1e-50"), "expected a float");
+  EXPECT_EQ(avro_of(R"(["null","long"])").encode("9007199254740993.0"), "028280808080808020");
+  EXPECT_EQ(avro_of(R"(["long","float"])").encode("1.0"), "020000803f");
+  EXPECT_HAS(avro_of(R"("long")").encode("7.00000000000000000001"), "64-bit");
 }
 
 TEST(Avro, TopLevelBytesHaveNoLength) {
@@ -57,7 +61,10 @@ TEST(Avro, DecimalsAreNeverRounded) {
   price.expect_pair(R"("184467440737095516.16")", "010000000000000000");
   EXPECT_EQ(price.encode("0.1"), "0a");
   EXPECT_HAS(price.encode(R"("0.001")"), "scale 2");
-  EXPECT_HAS(price.encode("184467440737095516.16"), "as a string");
+  EXPECT_EQ(price.encode("184467440737095516.16"), "010000000000000000");
+  EXPECT_HAS(price.encode("0.10000000000000000001"), "found 0.10000000000000000001");
+  EXPECT_HAS(avro_of(R"(["null",{"type":"bytes","logicalType":"decimal","precision":9}])").encode("1.5"),
+             "scale 0");
   logical_of("fixed", "decimal", R"(,"precision":4,"size":3)").expect_pair(R"("-2")", "fffffe");
   logical_of("bytes", "big-decimal").expect_pair(R"("5e2")", "020503");
 }

@@ -20,8 +20,8 @@ class AvroCodec final : public Codec {
 
   Result<std::string> encode(std::string_view json_text) const override {
     if (!is_raw()) return encode_value(*schema_->root, json_text);
-    TRY_ASSIGN(const JsonDocument document, read_json(json_text));
-    return bytes_from_json(*schema_->root, document.value);
+    TRY_ASSIGN(const JsonDocument document, read_json_to_encode(json_text));
+    return bytes_from_json(*schema_->root, document.value, JsonNumbers(document));
   }
 
  private:

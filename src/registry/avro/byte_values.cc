@@ -10,7 +10,7 @@
 
 #include "base/reader.h"
 #include "base/utf8.h"
-#include "registry/avro/decimal.h"
+#include "registry/codec/decimal.h"
 #include "registry/codec/json_text.h"
 
 namespace moldau::registry::avro {
@@ -61,30 +61,26 @@ Result<std::string> big_decimal_to_json(std::string_view bytes) {
   return decimal_to_json(unscaled, scale);
 }
 
-Result<Decimal> read_decimal(const json::Value& value, int scale) {
-  const auto decimal =
-      value.is_string() ? Decimal::parse(value.get_string()) : Decimal::parse(describe_json(value));
-  if (!decimal) return invalid_request(mismatch(R"(a decimal such as "12.5")", value));
-  // The JSON parser has rounded a number to a double, which must hold every digit down to the scale.
-  const int64_t digits = std::ssize(decimal->digits) + std::max(scale - decimal->scale, 0);
-  if (value.is_double() && digits > std::numeric_limits<double>::digits10)
-    return invalid_request("write this decimal as a string, so that it is not rounded");
+Result<Decimal> read_decimal(const json::Value& value, const JsonNumbers& numbers) {
+  const auto decimal = Decimal::parse(numbers.text_of(value));
+  if (!decimal) return invalid_request(numbers.mismatch(R"(a decimal such as "12.5")", value));
   return *decimal;
 }
 
-Result<std::string> decimal_from_json(const Type& type, const json::Value& value) {
-  TRY_ASSIGN(Decimal decimal, read_decimal(value, type.scale));
+Result<std::string> decimal_from_json(const Type& type, const json::Value& value,
+                                      const JsonNumbers& numbers) {
+  TRY_ASSIGN(Decimal decimal, read_decimal(value, numbers));
   const int precision = std::min(type.precision, kMaxDecimalDigits);
   if (!decimal.rescale(type.scale) || std::ssize(decimal.digits) > precision)
-    return invalid_request(
-        mismatch(fmt::format("a decimal of precision {} and scale {}", precision, type.scale), value));
+    return invalid_request(numbers.mismatch(
+        fmt::format("a decimal of precision {} and scale {}", precision, type.scale), value));
   std::string out = decimal.bytes();
   if (out.size() < type.size) out.insert(0, type.size - out.size(), decimal.negative ? '\xff' : '\0');
   return out;
 }
 
-Result<std::string> big_decimal_from_json(const json::Value& value) {
-  TRY_ASSIGN(const Decimal decimal, read_decimal(value, kMaxDecimalDigits));
+Result<std::string> big_decimal_from_json(const json::Value& value, const JsonNumbers& numbers) {
+  TRY_ASSIGN(const Decimal decimal, read_decimal(value, numbers));
   const std::string unscaled = decimal.bytes();
   std::string out;
   append_long(out, std::ssize(unscaled));
@@ -124,10 +120,10 @@ Result<std::string> bytes_to_json(const Type& type, std::string_view bytes) {
   }
 }
 
-Result<std::string> bytes_from_json(const Type& type, const json::Value& value) {
+Result<std::string> bytes_from_json(const Type& type, const json::Value& value, const JsonNumbers& numbers) {
   switch (type.logical) {
-    case Logical::kDecimal: return decimal_from_json(type, value);
-    case Logical::kBigDecimal: return big_decimal_from_json(value);
+    case Logical::kDecimal: return decimal_from_json(type, value, numbers);
+    case Logical::kBigDecimal: return big_decimal_from_json(value, numbers);
     case Logical::kDuration: return duration_from_json(value);
     case Logical::kUuid: return uuid_from_json(type, value);
     default: return type.kind == Kind::kString ? string_from_json(value) : base64_from_json(value);

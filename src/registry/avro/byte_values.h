@@ -4,11 +4,12 @@
 #include <string_view>
 
 #include "registry/avro/schema.h"
+#include "registry/codec/json_numbers.h"
 
 namespace moldau::registry::avro {
 
 Result<std::string> bytes_to_json(const Type& type, std::string_view bytes);
-Result<std::string> bytes_from_json(const Type& type, const json::Value& value);
+Result<std::string> bytes_from_json(const Type& type, const json::Value& value, const JsonNumbers& numbers);
 // A schema's default has one character for each byte, whatever the logical type is.
 Result<std::string> bytes_from_default(const Type& type, const json::Value& value);
 // The work of a conversion, in the units of Traversal.

@@ -18,19 +18,10 @@
 namespace moldau::registry::avro {
 namespace {
 
-std::string double_to_json(double value) {
-  if (std::isnan(value)) return R"("NaN")";
-  if (std::isinf(value)) return value > 0 ? R"("Infinity")" : R"("-Infinity")";
-  const std::string text = fmt::to_string(value);
-  return text.find_first_of(".e") == text.npos ? text + ".0" : text;
-}
-
-// The float's shortest text, unless a reader that rounds it to a double first would get another float.
-std::string float_to_json(float value) {
-  const std::string text = fmt::to_string(value);
-  double shortest = 0;
-  std::from_chars(text.data(), text.data() + text.size(), shortest);
-  return double_to_json(static_cast<float>(shortest) == value ? shortest : value);
+// With a point, so that no reader takes it for an integer.
+std::string float_to_json(auto value) {
+  const std::string text = float_text(value);
+  return text.find_first_of(".e\"") == text.npos ? text + ".0" : text;
 }
 
 // Whether the encoder could take `text`, a value of `branch`, for a value of another branch.
@@ -65,7 +56,7 @@ class Decoder {
       case Kind::kInt: return emit_integer(type, in_.varint());
       case Kind::kLong: return emit_integer(type, in_.varlong());
       case Kind::kFloat: return emit(float_to_json(std::bit_cast<float>(std::byteswap(in_.u32()))));
-      case Kind::kDouble: return emit(double_to_json(std::bit_cast<double>(std::byteswap(in_.i64()))));
+      case Kind::kDouble: return emit(float_to_json(std::bit_cast<double>(std::byteswap(in_.i64()))));
       case Kind::kBytes:
       case Kind::kString: return emit_bytes(type, take_sized());
       case Kind::kFixed: return emit_bytes(type, in_.text(type.size));

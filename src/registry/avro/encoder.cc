@@ -25,23 +25,15 @@ Shape shape_of(const json::Value& value) {
 }
 
 // The order in which a union's branches are tried. Those that may round a number come after those that cannot.
-enum class Fit { kNamed, kSameShape, kDouble, kFloat, kOtherShape };
+enum class Fit { kNamed, kSameShape, kDouble, kFloat, kConverted, kOtherShape };
 
 Fit fit_of(const Type& type, const json::Value& value) {
+  const bool is_integer = type.kind == Kind::kInt || type.kind == Kind::kLong;
+  const bool is_decimal = type.logical == Logical::kDecimal || type.logical == Logical::kBigDecimal;
+  if ((is_integer && value.is_double()) || (is_decimal && value.is_number())) return Fit::kConverted;
   if (type.shape() != shape_of(value)) return Fit::kOtherShape;
   if (type.kind == Kind::kDouble) return Fit::kDouble;
   return type.kind == Kind::kFloat ? Fit::kFloat : Fit::kSameShape;
-}
-
-template <class Float>
-std::optional<Float> float_from_json(const json::Value& value) {
-  const auto text = json::as_string(&value);
-  if (text == "NaN") return std::numeric_limits<Float>::quiet_NaN();
-  if (text == "Infinity") return std::numeric_limits<Float>::infinity();
-  if (text == "-Infinity") return -std::numeric_limits<Float>::infinity();
-  if (!value.is_number()) return std::nullopt;
-  const auto number = static_cast<Float>(value.to_number<double>());
-  return std::isfinite(number) ? std::optional(number) : std::nullopt;
 }
 
 std::string list_members(const Type& type) {
@@ -56,7 +48,7 @@ std::string list_members(const Type& type) {
 
 class Encoder {
  public:
-  explicit Encoder(size_t input_bytes) : traversal_(input_bytes) {}
+  explicit Encoder(const JsonDocument& document) : numbers_(document), traversal_(document.compact.size()) {}
 
   Result<std::string> run(const Type& type, const json::Value& value) {
     TRY(write(type, value));
@@ -93,7 +85,7 @@ class Encoder {
   }
 
   Status expected(std::string_view what, const json::Value& value) {
-    return traversal_.error(mismatch(what, value));
+    return traversal_.error(numbers_.mismatch(what, value));
   }
   void write_count(size_t count) { append_long(out_, static_cast<int64_t>(count)); }
 
@@ -104,8 +96,8 @@ class Encoder {
   }
 
   Status write_integer(const Type& type, const json::Value& value) {
-    const auto number =
-        value.is_string() ? parse_time(type, value.get_string()) : json::as_integer<int64_t>(&value);
+    const auto number = value.is_string() ? parse_time(type, value.get_string())
+                                          : exact_integer<int64_t>(numbers_.text_of(value));
     if (number && (type.kind == Kind::kLong || std::in_range<int32_t>(*number))) {
       append_long(out_, *number);
       return {};
@@ -118,15 +110,16 @@ class Encoder {
   template <class Float>
   Status write_float(const Type& type, const json::Value& value) {
     static_assert(std::endian::native == std::endian::little);
-    const auto number = float_from_json<Float>(value);
-    if (!number) return expected("a " + type.name, value);
+    const auto number = nearest_float<Float>(numbers_.text_of(value));
+    if (!number || (value.is_string() && std::isfinite(*number))) return expected("a " + type.name, value);
     out_.append(reinterpret_cast<const char*>(&*number), sizeof(Float));
     return {};
   }
 
   Status write_bytes(const Type& type, const json::Value& value) {
-    const auto convert = in_default_ ? bytes_from_default : bytes_from_json;
-    TRY_ASSIGN(const std::string bytes, traversal_.locate(convert(type, value)));
+    TRY_ASSIGN(const std::string bytes,
+               traversal_.locate(in_default_ ? bytes_from_default(type, value)
+                                             : bytes_from_json(type, value, numbers_)));
     TRY(traversal_.spend(conversion_work(type, bytes.size())));
     if (type.kind != Kind::kFixed)
       write_count(bytes.size());
@@ -230,6 +223,7 @@ class Encoder {
     return expected("one of the types " + list_members(type), value);
   }
 
+  JsonNumbers numbers_;
   Traversal traversal_;
   std::string out_;
   bool in_default_ = false;  // the value is from the schema, in the specification's notation
@@ -239,7 +233,7 @@ class Encoder {
 
 Result<std::string> encode_value(const Type& type, std::string_view json_text) {
   TRY_ASSIGN(const JsonDocument document, read_json_to_encode(json_text));
-  return Encoder(json_text.size()).run(type, document.value);
+  return Encoder(document).run(type, document.value);
 }
 
 }  // namespace moldau::registry::avro

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/quote.h"
-#include "registry/avro/decimal.h"
+#include "registry/codec/decimal.h"
 #include "registry/codec/json_text.h"
 
 namespace moldau::registry::avro {

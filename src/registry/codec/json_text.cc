@@ -13,20 +13,6 @@ namespace {
 
 constexpr std::string_view kJsonSeparators = " \t\r\n,:[]{}\"";
 
-// Removes a string, a word or one separator from a text that is not empty.
-std::string_view take_json_token(std::string_view& text) {
-  size_t size = 1;
-  if (text[0] == '"') {
-    while (size < text.size() && text[size] != '"') size += text[size] == '\\' ? 2 : 1;
-    ++size;
-  } else {
-    size = std::max(size, text.find_first_of(kJsonSeparators));
-  }
-  const std::string_view token = text.substr(0, size);
-  text.remove_prefix(token.size());
-  return token;
-}
-
 // `007`, `.5` and `1.`, which json::parse() accepts.
 bool is_lenient_number(std::string_view word) {
   if (word.starts_with('-')) word.remove_prefix(1);
@@ -54,6 +40,19 @@ size_t count_json_members(const json::Value& value) {
 }
 
 }  // namespace
+
+std::string_view take_json_token(std::string_view& text) {
+  size_t size = 1;
+  if (text[0] == '"') {
+    while (size < text.size() && text[size] != '"') size += text[size] == '\\' ? 2 : 1;
+    ++size;
+  } else {
+    size = std::max(size, text.find_first_of(kJsonSeparators));
+  }
+  const std::string_view token = text.substr(0, size);
+  text.remove_prefix(token.size());
+  return token;
+}
 
 Result<JsonDocument> read_json(std::string_view text) {
   TRY(check_value_size(text.size()));

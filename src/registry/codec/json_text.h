@@ -22,6 +22,9 @@ Result<JsonDocument> read_json(std::string_view text);
 // Also rejects a repeated name in an object, because readers disagree on its value.
 Result<JsonDocument> read_json_to_encode(std::string_view text);
 
+// Removes a string, a word or one separator from a text that is not empty.
+std::string_view take_json_token(std::string_view& text);
+
 Status check_value_size(size_t bytes);
 std::string json_string(std::string_view text);
 // For an error message: a scalar as it is written, or "an array", or "an object".

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace moldau::registry::avro {
+namespace moldau::registry {
 
 inline constexpr int kMaxDecimalDigits = 1000;  // also the largest scale
 
@@ -23,4 +23,4 @@ struct Decimal {
   std::string bytes() const;  // as few as possible
 };
 
-}  // namespace moldau::registry::avro
+}  // namespace moldau::registry

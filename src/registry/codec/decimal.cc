@@ -1,4 +1,4 @@
-#include "registry/avro/decimal.h"
+#include "registry/codec/decimal.h"
 
 #include <absl/strings/numbers.h>
 
@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace moldau::registry::avro {
+namespace moldau::registry {
 namespace {
 
 using Digits = std::vector<uint8_t>;  // the most significant first
@@ -94,4 +94,4 @@ std::string Decimal::bytes() const {
   return out;
 }
 
-}  // namespace moldau::registry::avro
+}  // namespace moldau::registry
