@@ -906,6 +906,7 @@ components:
             format: {enum: [avro, protobuf, json, internal]}
             schema_id: {type: integer}
             message: {type: string, description: The full name of a Protobuf message.}
+            note: {type: string, description: What the JSON does not show exactly.}
             truncated: {type: boolean}
         decode_error: {type: string, description: In responses. Why the bytes could not be decoded.}
     JsonData:

@@ -105,12 +105,17 @@ class RecordPrinter {
         commits_(options.group.has_value()) {}
 
   void warn_undecoded(const std::string& topic, int32_t partition, const DecodedRecord& record) const {
-    const auto warn = [&](std::string_view part, const Error& error) {
-      session_.warn(fmt::format("{}-{} offset {}: cannot decode the {}: {}", topic, partition,
-                                record.original.offset.value, part, error.message));
+    const auto warn = [&](std::string_view part, const registry::Decoding& decoding) {
+      const auto place = [&] {
+        return fmt::format("{}-{} offset {}", topic, partition, record.original.offset.value);
+      };
+      if (!decoding)
+        session_.warn(fmt::format("{}: cannot decode the {}: {}", place(), part, decoding.error().message));
+      else if (*decoding && !(*decoding)->note.empty())
+        session_.warn(fmt::format("{}: in the {}, {}", place(), part, (*decoding)->note));
     };
-    if (!record.key) warn("key", record.key.error());
-    if (!record.value) warn("value", record.value.error());
+    warn("key", record.key);
+    warn("value", record.value);
   }
 
   Session& session_;

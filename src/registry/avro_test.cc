@@ -111,7 +111,6 @@ TEST(Avro, ErrorsNameTheField) {
   EXPECT_EQ(tree.decode("01020000"), R"({"kids":[null]})");  // a block with its size
   EXPECT_HAS(tree.decode("040002"), R"(field "kids[1].kids": the data ends early)");
   EXPECT_HAS(tree.decode("0204"), "has no index 2");
-  EXPECT_HAS(tree.decode("000000"), "2 bytes follow");
   EXPECT_EQ(tree.encode(R"({"kids":[{"kids":1}]})"), R"(field "kids[0].kids": expected an array, found 1)");
 }
 
@@ -123,6 +122,14 @@ TEST(Avro, WorkAndNestingAreBounded) {
   const TestCodec twins = record_of(R"({"name":"a","type":["R",
       {"type":"record","name":"S","fields":[{"name":"a","type":["R","S"]}]}]})");
   EXPECT_HAS(twins.encode(repeated(R"({"a":)", 30) + "1" + repeated("}", 30)), "too much work");
+}
+
+TEST(Avro, OddDataIsShownWithANote) {
+  const TestCodec codec = record_of(R"({"name":"s","type":"string"})");
+  EXPECT_EQ(codec.decode("02610000000000000100"),
+            R"({"s":"a"} # 8 bytes follow the Avro value: the number 256)");
+  EXPECT_EQ(codec.decode("02610000"), R"({"s":"a"} # 2 bytes follow the Avro value: 00 00)");
+  EXPECT_EQ(codec.decode("0461e9"), R"({"s":"a�"} # field "s": the string is not UTF-8)");
 }
 
 }  // namespace

@@ -15,7 +15,8 @@ TEST(JsonSchema, DecodingKeepsNumbersAndNeedsNoSchema) {
   const auto decode = [](const char* text) { return json_of("?").decode(absl::BytesToHexString(text)); };
   EXPECT_EQ(decode("[ 1.10,\n123456789012345678901234, \"\\u00e9 \x7f\" ]"),
             R"([1.10,123456789012345678901234,"é \u007f"])");
-  for (const char* bad : {"", "007", "1.", "[1 2]", "\"\xff\"", "\"\\"}) EXPECT_HAS(decode(bad), "not JSON");
+  for (const char* bad : {"", "007", "1.", "[1 2]", "\"\\"}) EXPECT_HAS(decode(bad), "not JSON");
+  EXPECT_HAS(decode("\"\xff\""), "# a string is not UTF-8");
   EXPECT_HAS(json_of("?").encode("1"), "invalid JSON Schema");
 }
 

@@ -55,12 +55,14 @@ bool may_reject_decoded_avro(const std::string& error) {
 
 void check_payload(const Codec& codec, SchemaType type, std::string_view payload) {
   const auto text = codec.decode(as_bytes(payload));
-  check_line(text ? *text : text.error().message);
+  check_line(text ? text->data + text->note : text.error().message);
   if (!text) return;
-  ASSERT(read_json(*text).has_value());
-  const auto again = codec.encode(*text);
+  ASSERT(read_json(text->data).has_value());
+  const auto again = codec.encode(text->data);
+  if (!text->note.empty()) return;
   if (type == SchemaType::kAvro) ASSERT(again || may_reject_decoded_avro(again.error().message));
-  if (again && type != SchemaType::kProtobuf) ASSERT(codec.decode(as_bytes(*again)).value_or("") == *text);
+  if (again && type != SchemaType::kProtobuf)
+    ASSERT(codec.decode(as_bytes(again->data)).value().data == text->data);
 }
 
 }  // namespace
@@ -70,7 +72,7 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   int count = 0;
   for (const auto& seed : kSeeds) {
     const auto codec = compile_schema({seed.type, {"", seed.schema}}).value();
-    for (const std::string& data : {std::string(seed.value), codec->encode(seed.value).value()})
+    for (const std::string& data : {std::string(seed.value), codec->encode(seed.value).value().data})
       std::ofstream(std::string((*argv)[2]) + "/seed" + std::to_string(count++))
           << static_cast<char>(seed.type) << seed.schema << '\0' << data;
   }
@@ -89,7 +91,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   check_payload(**codec, type, input.substr(end + 1));
   if (const auto payload = (*codec)->encode(input.substr(end + 1)))
-    check_payload(**codec, type, *payload);
+    check_payload(**codec, type, payload->data);
   else
     check_line(payload.error().message);
   return 0;

@@ -27,6 +27,7 @@ struct ValueBuilder {
   bool on_document_end(Code&) { return true; }
   bool on_object_begin(Code&) { return true; }
   bool on_object_end(size_t size, Code&) {
+    if (!builds) return true;
     Object object(size);
     for (size_t left = size; left > 0; --left)  // emplace() keeps the first value of a key
       object.emplace(keys[keys.size() - left], std::move(values[values.size() - left]));
@@ -36,6 +37,7 @@ struct ValueBuilder {
   }
   bool on_array_begin(Code&) { return true; }
   bool on_array_end(size_t size, Code&) {
+    if (!builds) return true;
     Array array;
     array.reserve(size);
     for (size_t left = size; left > 0; --left) array.push_back(std::move(values[values.size() - left]));
@@ -43,7 +45,10 @@ struct ValueBuilder {
     return push(std::move(array));
   }
   bool on_key_part(Text part, size_t, Code&) { return chars.append(part.data(), part.size()), true; }
-  bool on_key(Text part, size_t, Code&) { return keys.push_back(take_chars(part)), true; }
+  bool on_key(Text part, size_t, Code&) {
+    if (builds) keys.push_back(take_chars(part));
+    return true;
+  }
   bool on_string_part(Text part, size_t, Code&) { return chars.append(part.data(), part.size()), true; }
   bool on_string(Text part, size_t, Code&) { return push(boost::json::string(take_chars(part))); }
   bool on_number_part(Text, Code&) { return true; }  // not called: the parser gets the whole text at once
@@ -59,12 +64,16 @@ struct ValueBuilder {
   bool on_comment_part(Text, Code&) { return true; }
   bool on_comment(Text, Code&) { return true; }
 
-  bool push(Value value) { return values.push_back(std::move(value)), true; }
+  bool push(Value value) {
+    if (builds) values.push_back(std::move(value));
+    return true;
+  }
   std::string take_chars(Text last) {
     chars.append(last.data(), last.size());
     return std::exchange(chars, {});
   }
 
+  bool builds = true;
   std::vector<Value> values;      // complete, but not in their array or object yet
   std::vector<std::string> keys;  // of the open objects
   std::string chars;              // the earlier parts of a key or string
@@ -101,19 +110,30 @@ std::string with_standard_numbers(std::string_view text) {
   return out;
 }
 
-}  // namespace
-
-Result<Value> parse(std::string_view text) {
+Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds) {
   boost::json::parse_options options;
-  options.max_depth = kMaxDepth;
+  options.max_depth = max_depth;
   options.allow_invalid_utf8 = true;
   boost::json::basic_parser<ValueBuilder> parser(options);
+  parser.handler().builds = builds;
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
-  if (!error && used == text.size()) return std::move(parser.handler().values.back());
-  if (const std::string plain = with_standard_numbers(text); plain != text) return json::parse(plain);
+  if (!error && used == text.size()) return builds ? std::move(parser.handler().values.back()) : Value();
+  if (const std::string plain = with_standard_numbers(text); plain != text)
+    return run_parser(plain, max_depth, builds);
   return invalid_request(fmt::format("not JSON at character {}: {}", used + 1,
                                      error ? error.message() : "text follows the value"));
+}
+
+}  // namespace
+
+Result<Value> parse(std::string_view text, size_t max_depth) {
+  return run_parser(text, max_depth, true);
+}
+
+Status check(std::string_view text) {
+  TRY(run_parser(text, kMaxDepth, false));
+  return {};
 }
 
 // Boost escapes only the C0 controls and does not check UTF-8. The bytes that are replaced here occur only inside strings.

@@ -22,6 +22,7 @@ std::string decoded_members(std::string_view name, const registry::Decoding& dec
   const registry::Decoded& decoded = **decoding;
   json::Object schema{{"format", decoded.format}, {"id", json::or_null(decoded.schema_id)}};
   if (!decoded.message.empty()) schema["message"] = decoded.message;
+  if (!decoded.note.empty()) schema["note"] = decoded.note;
   return fmt::format(R"("{0}":{1},"{0}_schema":{2})", name, decoded.json, json::serialize(schema));
 }
 

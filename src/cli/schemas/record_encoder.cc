@@ -58,6 +58,9 @@ Status check_not_truncated(const json::Value& record) {
 
 // Removes a part's JSON and its annotations from `members`. False: there is nothing to encode.
 Result<bool> remove_decoded_part(json::Object& members, const std::string& name, bool has_schema) {
+  if (const auto note = json::as_string(json::find(members.if_contains(name + "_schema"), "note")))
+    return invalid_request(fmt::format(
+        "the {} is no exact copy: {}. Consume it without --decode, or remove the note", name, quote(*note)));
   members.erase(name + "_error");
   const bool was_decoded = members.erase(name + "_schema") > 0;
   if (was_decoded && !has_schema)

@@ -8,20 +8,25 @@
 namespace moldau::registry::avro {
 namespace {
 
+Result<Converted> without_note(Result<std::string> data) {
+  if (!data) return std::unexpected(data.error());
+  return Converted{*std::move(data)};
+}
+
 class AvroCodec final : public Codec {
  public:
   explicit AvroCodec(std::unique_ptr<Schema> schema) : schema_(std::move(schema)) {}
 
-  Result<std::string> decode(Bytes payload) const override {
+  Result<Converted> decode(Bytes payload) const override {
     TRY(check_value_size(payload.size()));
-    if (is_raw()) return bytes_to_json(*schema_->root, as_text(payload));
+    if (is_raw()) return without_note(bytes_to_json(*schema_->root, as_text(payload)));
     return decode_value(*schema_->root, payload);
   }
 
-  Result<std::string> encode(std::string_view json_text) const override {
-    if (!is_raw()) return encode_value(*schema_->root, json_text);
+  Result<Converted> encode(std::string_view json_text) const override {
+    if (!is_raw()) return without_note(encode_value(*schema_->root, json_text));
     TRY_ASSIGN(const JsonDocument document, read_json_to_encode(json_text));
-    return bytes_from_json(*schema_->root, document.value, JsonNumbers(document));
+    return without_note(bytes_from_json(*schema_->root, document.value, JsonNumbers(document)));
   }
 
  private:

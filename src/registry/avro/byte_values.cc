@@ -106,10 +106,7 @@ Result<std::string> base64_from_json(const json::Value& value) {
 }  // namespace
 
 Result<std::string> bytes_to_json(const Type& type, std::string_view bytes) {
-  if (type.kind == Kind::kString) {
-    if (!is_utf8(bytes)) return invalid_request("the string is not UTF-8");
-    return json_string(bytes);
-  }
+  if (type.kind == Kind::kString) return json_string(bytes);
   switch (type.logical) {
     case Logical::kDecimal: return decimal_to_json(bytes, type.scale);
     case Logical::kBigDecimal: return big_decimal_to_json(bytes);

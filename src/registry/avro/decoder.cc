@@ -36,16 +36,24 @@ bool needs_branch_name(const Type& type, const Member& branch, std::string_view 
   return unusual_shape && type.members.size() - type.positions.count("null") > 1;
 }
 
+// Kafka Streams appends the start of a window to a key.
+std::string describe_rest(std::string_view rest) {
+  constexpr size_t kMaxShown = 32;
+  return fmt::format("{} bytes follow the Avro value: {}", rest.size(),
+                     rest.size() == sizeof(int64_t)
+                         ? fmt::format("the number {}", Reader(as_bytes(rest)).i64())
+                         : fmt::format("{:02x}", fmt::join(as_bytes(rest.substr(0, kMaxShown)), " ")));
+}
+
 class Decoder {
  public:
   explicit Decoder(Bytes payload)
       : in_(payload.empty() ? as_bytes("") : payload), traversal_(payload.size()) {}
 
-  Result<std::string> run(const Type& type) {
+  Result<Converted> run(const Type& type) {
     TRY(read(type));
-    if (in_.remaining() > 0)
-      return invalid_request(fmt::format("{} bytes follow the Avro value", in_.remaining()));
-    return std::move(out_);
+    if (in_.remaining() > 0) traversal_.add_note(describe_rest(in_.text(in_.remaining())));
+    return Converted{std::move(out_), traversal_.note()};
   }
 
  private:
@@ -94,9 +102,15 @@ class Decoder {
 
   Status emit_bytes(const Type& type, std::string_view bytes) {
     TRY(check_input());
-    TRY_ASSIGN(const std::string text, traversal_.locate(bytes_to_json(type, bytes)));
+    if (type.kind == Kind::kString && !is_utf8(bytes)) traversal_.add_note("the string is not UTF-8");
+    const Result<std::string> text = bytes_to_json(type, bytes);
+    if (!text) {
+      TRY(traversal_.spend(conversion_work(type, std::min<size_t>(bytes.size(), kMaxDecimalDigits))));
+      traversal_.add_note(text.error().message + ", so it is shown in base64");
+      return emit(*bytes_to_json({.kind = Kind::kBytes}, bytes));
+    }
     TRY(traversal_.spend(conversion_work(type, bytes.size())));
-    return emit(text);
+    return emit(*text);
   }
 
   Status read_boolean() {
@@ -164,9 +178,8 @@ class Decoder {
     TRY(read_blocks([&]() -> Status {
       const std::string_view key = take_sized();
       TRY(check_input());
-      if (!is_utf8(key)) return traversal_.error("a key is not UTF-8");
-      if (!keys.insert(key).second)
-        return traversal_.error(fmt::format("the key {} appears twice", quote(key)));
+      if (!is_utf8(key)) traversal_.add_note("a key is not UTF-8");
+      if (!keys.insert(key).second) traversal_.add_note(fmt::format("the key {} appears twice", quote(key)));
       return read_member(key, type.element());
     }));
     return emit("}");
@@ -179,7 +192,7 @@ class Decoder {
 
 }  // namespace
 
-Result<std::string> decode_value(const Type& type, Bytes payload) {
+Result<Converted> decode_value(const Type& type, Bytes payload) {
   return Decoder(payload).run(type);
 }
 

@@ -1,9 +1,10 @@
 // Converts Avro's binary encoding to JSON text.
 #pragma once
 #include "registry/avro/schema.h"
+#include "registry/codec/codec.h"
 
 namespace moldau::registry::avro {
 
-Result<std::string> decode_value(const Type& type, Bytes payload);
+Result<Converted> decode_value(const Type& type, Bytes payload);
 
 }  // namespace moldau::registry::avro

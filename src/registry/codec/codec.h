@@ -2,10 +2,12 @@
 // An error is INVALID_REQUEST. Its message names the field, and is safe for one line of a terminal.
 //
 // Invariants
-//   C1  encode() accepts what decode() returns for a valid payload, and the result decodes to the same value
+//   C1  encode() accepts what decode() returns without a note, and the result decodes to the same value
 //   C2  the time and memory of a call are bounded by the limits below, for any schema and any input
 #pragma once
 #include <cstddef>
+#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +21,8 @@ inline constexpr size_t kMaxSchemaBytes = 2 << 20;  // a schema with all its ref
 inline constexpr size_t kMaxSchemaReferences = 200;
 inline constexpr size_t kMaxValueBytes = 16 << 20;  // a payload, and its JSON
 inline constexpr size_t kMaxValueDepth = 64;
+
+class Codec;
 
 enum class SchemaType { kAvro, kProtobuf, kJson };
 
@@ -36,9 +40,17 @@ struct SchemaSource {
   std::string message;
   // Protobuf only. Whether a payload starts with Confluent's message indexes. If not, it is a bare `message`.
   bool message_indexes = true;
+  // Protobuf only. Returns the codec of a message in an Any that the schema does not import, or null.
+  std::function<std::shared_ptr<const Codec>(const std::string& full_name)> other_message = {};
 };
 
 Status check_source_size(const SchemaSource& source);
+
+struct Converted {
+  std::string data;          // the JSON, or the payload
+  std::string note = {};     // what the JSON does not show exactly, or what was not checked
+  std::string message = {};  // the full name of a decoded Protobuf message
+};
 
 // Immutable: several threads may use one codec. A payload is what follows the magic byte and the schema id.
 class Codec {
@@ -46,10 +58,8 @@ class Codec {
   virtual ~Codec() = default;
 
   // One line of JSON in valid UTF-8, without control characters.
-  virtual Result<std::string> decode(Bytes payload) const = 0;
-  virtual Result<std::string> encode(std::string_view json_text) const = 0;
-  // Protobuf only: the full name of the message in a payload that decode() accepts.
-  virtual std::string message_of(Bytes /*payload*/) const { return {}; }
+  virtual Result<Converted> decode(Bytes payload) const = 0;
+  virtual Result<Converted> encode(std::string_view json_text) const = 0;
 };
 
 }  // namespace moldau::registry

@@ -54,9 +54,8 @@ std::string_view take_json_token(std::string_view& text) {
   return token;
 }
 
-Result<JsonDocument> read_json(std::string_view text) {
+Result<JsonDocument> compact_json(std::string_view text) {
   TRY(check_value_size(text.size()));
-  if (!is_utf8(text)) return invalid_request("not JSON: the text is not UTF-8");
   JsonDocument document;
   for (std::string_view rest = text; !rest.empty();) {
     const std::string_view token = take_json_token(rest);
@@ -73,6 +72,12 @@ Result<JsonDocument> read_json(std::string_view text) {
       document.compact += token;
   }
   TRY(check_value_size(document.compact.size()));
+  return document;
+}
+
+Result<JsonDocument> read_json(std::string_view text) {
+  if (!is_utf8(text)) return invalid_request("not JSON: the text is not UTF-8");
+  TRY_ASSIGN(JsonDocument document, compact_json(text));
   TRY_ASSIGN(document.value, json::parse(text));
   return document;
 }

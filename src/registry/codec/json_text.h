@@ -17,6 +17,8 @@ struct JsonDocument {
   size_t members = 0;   // of all objects, with repeated names
 };
 
+// Leaves `value` null, and does not check the structure.
+Result<JsonDocument> compact_json(std::string_view text);
 // Stricter than json::parse(): the text must be UTF-8, and its numbers standard.
 Result<JsonDocument> read_json(std::string_view text);
 // Also rejects a repeated name in an object, because readers disagree on its value.

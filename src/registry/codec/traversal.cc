@@ -46,6 +46,12 @@ std::unexpected<Error> Traversal::abort(std::string_view why) {
   return std::unexpected(*aborted_);
 }
 
+void Traversal::add_note(std::string_view what) {
+  if (note_.size() > kMaxFieldPathBytes) return;
+  const std::string located = error(what).error().message;
+  if (!note_.contains(located)) note_ += (note_.empty() ? "" : "; ") + located;
+}
+
 Status Traversal::push(Step step) {
   const auto* name = std::get_if<std::string_view>(&step);
   TRY(spend_on_bytes(name ? name->size() : 0));

@@ -35,6 +35,9 @@ class Traversal {
   // An error that trying another branch must not hide. Every later descend() and spend() returns it too.
   std::unexpected<Error> abort(std::string_view why);
   Status check_not_aborted() { return spend(0); }
+  // Something odd about the current field that does not end the pass. Only the first few are kept.
+  void add_note(std::string_view what);
+  const std::string& note() const { return note_; }
 
   // Adds the field's path to an error.
   template <class T>
@@ -50,6 +53,7 @@ class Traversal {
   size_t max_depth_;
   size_t budget_;
   std::optional<Error> aborted_;
+  std::string note_;
 };
 
 }  // namespace moldau::registry

@@ -1,5 +1,6 @@
 #include "registry/json/json_codec.h"
 
+#include "base/utf8.h"
 #include "registry/json/validator.h"
 
 namespace moldau::registry::json_schema {
@@ -9,16 +10,17 @@ class JsonCodec final : public Codec {
  public:
   explicit JsonCodec(const SchemaSource& source) : schema_(parse_schema(source)) {}
 
-  Result<std::string> decode(Bytes payload) const override {
-    TRY_ASSIGN(JsonDocument document, read_json(as_text(payload)));
-    return std::move(document.compact);
+  Result<Converted> decode(Bytes payload) const override {
+    TRY_ASSIGN(JsonDocument document, compact_json(as_text(payload)));
+    TRY(json::check(as_text(payload)));
+    return Converted{std::move(document.compact), is_utf8(as_text(payload)) ? "" : "a string is not UTF-8"};
   }
 
-  Result<std::string> encode(std::string_view json_text) const override {
+  Result<Converted> encode(std::string_view json_text) const override {
     if (!schema_) return std::unexpected(schema_.error());
     TRY_ASSIGN(JsonDocument document, read_json_to_encode(json_text));
     TRY(validate(**schema_, document));
-    return std::move(document.compact);
+    return Converted{std::move(document.compact)};
   }
 
  private:

@@ -77,22 +77,18 @@ class ProtobufCodec final : public Codec {
     return {};
   }
 
-  Result<std::string> decode(Bytes payload) const override {
+  Result<Converted> decode(Bytes payload) const override {
     Reader in(payload);
     TRY_ASSIGN(const pb::Descriptor* type, read_type(in));
-    return call_library([&] { return to_json(*type, in.text(in.remaining())); });
+    TRY_ASSIGN(std::string text, call_library([&] { return to_json(*type, in.text(in.remaining())); }));
+    return Converted{std::move(text), {}, type->full_name()};
   }
 
-  Result<std::string> encode(std::string_view json_text) const override {
+  Result<Converted> encode(std::string_view json_text) const override {
     TRY_ASSIGN(const JsonDocument document, read_json_to_encode(json_text));
     TRY(Traversal(json_text.size()).spend(document.values * files_.max_width() / kComparisonsPerUnit));
     TRY_ASSIGN(const std::string bytes, call_library([&] { return from_json(document.compact); }));
-    return indexes_ + bytes;
-  }
-
-  std::string message_of(Bytes payload) const override {
-    Reader in(payload);
-    return read_type(in).value()->full_name();
+    return Converted{indexes_ + bytes};
   }
 
  private:

@@ -26,7 +26,8 @@ Decoding decode_payload(const LoadedCodec& loaded, Bytes payload, std::string_vi
                         std::optional<int32_t> id) {
   auto json = loaded.codec->decode(payload);
   if (!json) return invalid_request(fmt::format("it does not match {}: {}", name, json.error().message));
-  return Decoded{*std::move(json), format_name(loaded.type), id, loaded.codec->message_of(payload)};
+  return Decoded{std::move(json->data), format_name(loaded.type), id, std::move(json->message),
+                 std::move(json->note)};
 }
 
 Status check_schema_choice(const SchemaChoice& choice) {
@@ -80,9 +81,8 @@ Result<std::string> RecordSerde::encode(const SchemaChoice& choice, std::string_
   TRY(check_schema_choice(choice));
   TRY_ASSIGN(const SchemaChoice resolved, choice.subject.empty() ? choice : resolve(choice));
   TRY_ASSIGN(const LoadedCodec loaded, chosen_codec(resolved, Reload::kIfStale));
-  TRY_ASSIGN(std::string payload, loaded.codec->encode(json));
-  if (resolved.id) return with_schema_id(*resolved.id, payload);
-  return payload;
+  TRY_ASSIGN(Converted payload, loaded.codec->encode(json));
+  return resolved.id ? with_schema_id(*resolved.id, payload.data) : std::move(payload.data);
 }
 
 Result<LoadedCodec> RecordSerde::registered_codec(const SchemaAddress& address, const std::string& message,

@@ -32,6 +32,7 @@ struct Decoded {
   std::string_view format;  // static text: avro, protobuf, json or internal
   std::optional<int32_t> schema_id;
   std::string message = {};  // Protobuf only, as in shop.Order
+  std::string note = {};     // what the JSON does not show exactly
 };
 
 // Nothing: the part is null, or nothing says that it has a schema. An error says why it cannot be decoded.

@@ -16,14 +16,14 @@ class TestCodec {
   std::string decode(const std::string& hex) const {
     if (!codec_) return codec_.error().message;
     const auto text = (*codec_)->decode(as_bytes(absl::HexStringToBytes(hex)));
-    return text ? *text : text.error().message;
+    return text ? text->data + note_of(*text) : text.error().message;
   }
 
   // The payload in hex.
   std::string encode(const std::string& text) const {
     if (!codec_) return codec_.error().message;
     const auto payload = (*codec_)->encode(text);
-    return payload ? absl::BytesToHexString(*payload) : payload.error().message;
+    return payload ? absl::BytesToHexString(payload->data) + note_of(*payload) : payload.error().message;
   }
 
   void expect_pair(const std::string& text, const std::string& hex) const {
@@ -32,6 +32,8 @@ class TestCodec {
   }
 
  private:
+  static std::string note_of(const Converted& converted) { return converted.note.empty() ? "" : " # " + converted.note; }
+
   Result<std::shared_ptr<const Codec>> codec_;
 };
 

@@ -20,7 +20,12 @@ function membersOf(name: string, data: Api["Data"]): Record<string, string | und
   if (decoded && !decoded.truncated)
     return {
       [name]: decoded.json,
-      [`${name}_schema`]: JSON.stringify({ format: decoded.format, id: decoded.schema_id, message: decoded.message }),
+      [`${name}_schema`]: JSON.stringify({
+        format: decoded.format,
+        id: decoded.schema_id,
+        message: decoded.message,
+        note: decoded.note,
+      }),
     };
   const isText = text !== undefined && !decoded && !error;
   return {

@@ -31,7 +31,7 @@ function Preview({ data }: { data: Api["Data"] }): VNode {
 }
 
 function Viewer({ title, data }: { title: string; data: Data }): VNode {
-  const { decoded, decode_error: reason } = data;
+  const { decoded, decode_error: reason = decoded?.note } = data;
   const json = useMemo(() => jsonOf(data), [data]);
   const [view, setView] = useState<View>(json !== null ? "JSON" : isReadable(data) ? "Text" : "Hex");
   const views: View[] = json !== null ? ["JSON", "Text", "Hex"] : ["Text", "Hex"];

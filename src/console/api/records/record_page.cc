@@ -58,10 +58,11 @@ json::Value data_to_json(const std::optional<Bytes>& data, size_t limit, size_t&
 
 json::Object decoded_to_json(const registry::Decoded& decoded, size_t limit, size_t& bytes) {
   const std::string_view text = utf8_prefix(decoded.json, limit);
-  bytes += 2 * kDataJsonBytes + escaped_size(text) + decoded.message.size();
+  bytes += 2 * kDataJsonBytes + escaped_size(text) + decoded.message.size() + escaped_size(decoded.note);
   json::Object out{{"json", text}, {"format", decoded.format}};
   if (decoded.schema_id) out["schema_id"] = *decoded.schema_id;
   if (!decoded.message.empty()) out["message"] = decoded.message;
+  if (!decoded.note.empty()) out["note"] = decoded.note;
   if (text.size() < decoded.json.size()) out["truncated"] = true;
   return out;
 }
