@@ -132,5 +132,10 @@ TEST(Avro, OddDataIsShownWithANote) {
   EXPECT_EQ(codec.decode("0461e9"), R"({"s":"a�"} # field "s": the string is not UTF-8)");
 }
 
+TEST(Avro, ASchemaMayNestDeeperThanAValue) {
+  avro_of(repeated(R"(["null",{"type":"array","items":)", 100) + R"("int")" + repeated("}]", 100))
+      .expect_pair("null", "00");
+}
+
 }  // namespace
 }  // namespace moldau::registry

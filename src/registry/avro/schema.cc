@@ -138,7 +138,7 @@ class SchemaParser {
 
  private:
   Result<const Type*> parse_document(std::string_view text) {
-    TRY_ASSIGN(JsonDocument document, read_json(text));
+    TRY_ASSIGN(JsonDocument document, read_json(text, kMaxSchemaDepth));
     names_in_document_.clear();
     return parse(schema_.documents.emplace_back(std::move(document.value)), "");
   }

@@ -21,6 +21,7 @@ inline constexpr size_t kMaxSchemaBytes = 2 << 20;  // a schema with all its ref
 inline constexpr size_t kMaxSchemaReferences = 200;
 inline constexpr size_t kMaxValueBytes = 16 << 20;  // a payload, and its JSON
 inline constexpr size_t kMaxValueDepth = 64;
+inline constexpr size_t kMaxSchemaDepth = 4 * kMaxValueDepth;  // of its JSON
 
 class Codec;
 

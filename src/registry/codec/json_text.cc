@@ -75,10 +75,10 @@ Result<JsonDocument> compact_json(std::string_view text) {
   return document;
 }
 
-Result<JsonDocument> read_json(std::string_view text) {
+Result<JsonDocument> read_json(std::string_view text, size_t max_depth) {
   if (!is_utf8(text)) return invalid_request("not JSON: the text is not UTF-8");
   TRY_ASSIGN(JsonDocument document, compact_json(text));
-  TRY_ASSIGN(document.value, json::parse(text));
+  TRY_ASSIGN(document.value, json::parse(text, max_depth));
   return document;
 }
 
