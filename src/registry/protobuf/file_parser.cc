@@ -93,6 +93,7 @@ void simplify(pb::FieldDescriptorProto& field) {
       flag_option(options, "packed", options.has_packed() ? std::optional(options.packed()) : std::nullopt);
   field.clear_options();
   field.clear_default_value();
+  field.clear_proto3_optional();  // it stays in a oneof of its own
   if (packed) field.mutable_options()->set_packed(*packed);
 }
 
@@ -106,7 +107,7 @@ Status check_scope(const std::string& name) {
 Status simplify(pb::DescriptorProto& message, const std::string& scope) {
   const std::string name = scope.empty() ? message.name() : scope + '.' + message.name();
   TRY(check_scope(name));
-  // The library's JSON code relies on the fields of these types.
+  // The JSON mapping relies on the fields of these types.
   if (name.starts_with("google.protobuf.") &&
       pb::DescriptorPool::generated_pool()->FindMessageTypeByName(name))
     return invalid_request(quote(name) + " is built in; import it instead");
@@ -126,6 +127,11 @@ Status simplify(pb::DescriptorProto& message, const std::string& scope) {
 Status simplify(pb::FileDescriptorProto& file) {
   TRY(check_scope(file.package()));
   file.clear_options();
+  // The library's checks of proto3 refuse names that protoc accepts today. So it builds proto2, and a spare option tells them apart.
+  if (file.syntax() == "proto3") {
+    file.clear_syntax();
+    file.mutable_options()->set_deprecated(true);
+  }
   file.clear_service();
   file.clear_extension();
   file.clear_weak_dependency();
@@ -164,6 +170,10 @@ Result<pb::FileDescriptorProto> parse_file(const SchemaText& source) {
 std::unexpected<Error> invalid_file(std::string_view name, std::string_view why) {
   return invalid_request(
       fmt::format("invalid Protobuf schema{}: {}", name.empty() ? "" : ' ' + quote(name), why));
+}
+
+bool is_proto3(const pb::FileDescriptor& file) {
+  return file.syntax() == pb::FileDescriptor::SYNTAX_PROTO3 || file.options().deprecated();
 }
 
 }  // namespace moldau::registry::proto

@@ -9,6 +9,7 @@ namespace moldau::registry::proto {
 
 // The text is source code, or a FileDescriptorProto in base64.
 Result<pb::FileDescriptorProto> parse_file(const SchemaText& source);
+bool is_proto3(const pb::FileDescriptor& file);  // its syntax() may say proto2
 
 std::unexpected<Error> invalid_file(std::string_view name, std::string_view why);
 

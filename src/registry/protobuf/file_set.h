@@ -19,8 +19,6 @@ class FileSet {
   const pb::FileDescriptor& root() const { return *root_; }
   // By its full name, or by its name within the root's package. Empty: the root's first message.
   Result<const pb::Descriptor*> find_message(const std::string& name) const;
-  // The most fields of a message or values of an enum.
-  size_t max_width() const { return max_width_; }
 
  private:
   using Messages = pb::RepeatedPtrField<pb::DescriptorProto>;
@@ -32,7 +30,7 @@ class FileSet {
   pb::DescriptorPool pool_;
   const pb::FileDescriptor* root_ = nullptr;
   std::set<std::string> started_;  // the names of the files that add() was called for
-  size_t max_width_ = 1;
+  size_t max_width_ = 1;           // the most fields of a message or values of an enum
   size_t messages_ = 0;
 };
 

@@ -93,6 +93,11 @@ std::vector<std::string> LocalProtos::messages() const {
   return {names.begin(), names.end()};
 }
 
+bool LocalProtos::has_message(const std::string& full_name) const {
+  return std::ranges::any_of(
+      files_, [&](const File& file) { return std::ranges::count(file.messages, full_name) > 0; });
+}
+
 Result<SchemaSource> LocalProtos::source_of(const std::string& message) const {
   TRY_ASSIGN(std::string name, full_name(message));
   TRY_ASSIGN(const File* file, file_of(name));

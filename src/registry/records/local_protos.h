@@ -15,6 +15,7 @@ class LocalProtos {
                                   std::vector<std::string>& warnings);
 
   std::vector<std::string> messages() const;  // sorted
+  bool has_message(const std::string& full_name) const;
   // The package may be left out of a name that is unique without it.
   Result<SchemaSource> source_of(const std::string& message) const;
 

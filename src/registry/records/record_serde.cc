@@ -52,7 +52,11 @@ Decoding RecordSerde::decode(std::string_view topic, const RecordView& record, P
   if (has_internal_records(topic)) return decode_internal_record(topic, record, part);
   if (!options.message.empty()) {
     TRY_ASSIGN(const LoadedCodec loaded, local_codec(options.message, Reload::kIfStale));
-    return decode_payload(loaded, bare_protobuf(*bytes), options.message, std::nullopt);
+    Decoding usual = decode_payload(loaded, bare_protobuf(*bytes), options.message, std::nullopt);
+    const auto levels = static_cast<int32_t>(std::ranges::count(options.message, '.')) + 1;
+    return usual || levels <= 3
+               ? std::move(usual)
+               : decode_payload(loaded, bare_protobuf(*bytes, levels), options.message, std::nullopt);
   }
   TRY_ASSIGN(const auto frame, read_schema_frame(record, part));
   if (!frame) return std::nullopt;
@@ -98,7 +102,11 @@ Result<LoadedCodec> RecordSerde::registered_codec(const SchemaAddress& address, 
 
 Result<LoadedCodec> RecordSerde::local_codec(const std::string& message, Reload reload) {
   return codecs_.get("local " + message, reload, [&]() -> Result<LoadedCodec> {
-    TRY_ASSIGN(const SchemaSource source, protos_.source_of(message));
+    TRY_ASSIGN(SchemaSource source, protos_.source_of(message));
+    source.other_message = [this](const std::string& name) {
+      return protos_.has_message(name) ? local_codec(name, Reload::kIfStale).value_or(LoadedCodec()).codec
+                                       : nullptr;
+    };
     return load_codec(source, source.message);
   });
 }

@@ -51,11 +51,15 @@ std::string with_schema_id(int32_t id, std::string_view payload) {
   return out.take();
 }
 
-Bytes bare_protobuf(Bytes bytes) {
+Bytes bare_protobuf(Bytes bytes, int32_t max_indexes) {
   Reader in(bytes);
   if (in.u8() != kIdMagic) return bytes;
   in.i32();
-  for (int32_t indexes = in.varint(); indexes > 0 && in.ok(); --indexes) in.varint();
+  if (!in.ok()) return bytes;
+  bytes = bytes.last(in.remaining());
+  int32_t indexes = in.varint();
+  if (indexes < 0 || indexes > max_indexes) return bytes;
+  for (; indexes > 0 && in.ok(); --indexes) in.varint();
   return in.ok() ? bytes.last(in.remaining()) : bytes;
 }
 

@@ -19,6 +19,7 @@ struct SchemaFrame {
 Result<std::optional<SchemaFrame>> read_schema_frame(const RecordView& record, Part part);
 std::string with_schema_id(int32_t id, std::string_view payload);
 // Removes the id and the message indexes, if they are there. No Protobuf message begins with a zero byte.
-Bytes bare_protobuf(Bytes bytes);
+// KafkaJS writes no indexes, and a count above 3 could also be the tag of a field.
+Bytes bare_protobuf(Bytes bytes, int32_t max_indexes = 3);
 
 }  // namespace moldau::registry
