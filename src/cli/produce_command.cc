@@ -35,7 +35,10 @@ Result<RecordEncoder> open_encoder(Session& session, const SchemaOptions& option
     return invalid_request(
         "name a schema with --value-subject, --value-schema-id or --value-message, or likewise for the key");
   TRY_ASSIGN(OpenSchemas schemas, open_schemas(session.schemas, options));
-  return RecordEncoder(std::move(schemas.serde), std::move(schemas.key), std::move(schemas.value));
+  return RecordEncoder(std::move(schemas.serde), std::move(schemas.key), std::move(schemas.value),
+                       [&session, has_warned = false](std::string_view note) mutable {
+                         if (!std::exchange(has_warned, true)) session.warn(std::string(note));
+                       });
 }
 
 Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncoder& encoder,

@@ -70,7 +70,6 @@ TEST(JsonSchema, ReferencesResolveOnlyAmongTheGivenSchemas) {
 }
 
 TEST(JsonSchema, NotDoesNotHideAnUnusableSchema) {
-  EXPECT_HAS(json_of(R"({"not":{"pattern":"(?=a)b"}})").encode(R"("a")"), "RE2 cannot compile");
   EXPECT_HAS(json_of(R"({"not":{"$ref":"#"}})").encode("1"), "levels deep");
 }
 
@@ -79,6 +78,13 @@ TEST(JsonSchema, WorkAndSizeAreBounded) {
   EXPECT_HAS(twins.encode(repeated("[", 50) + repeated("]", 50)), "too much work");
   EXPECT_HAS(twins.encode(std::string(kMaxValueBytes + 1, ' ')), "exceeds");
   EXPECT_HAS(json_of(std::string(kMaxSchemaBytes + 1, ' ')).encode("1"), "exceed");
+}
+
+TEST(JsonSchema, APatternThatRe2LacksRefusesNothing) {
+  for (const char* schema : {R"({"pattern":"^.{1,2000}$"})", R"({"not":{"pattern":"(?=a)b"}})",
+                             R"({"oneOf":[{"pattern":"(?=a)a"},{"pattern":"(?=b)b"}]})"})
+    EXPECT_HAS(json_of(schema).encode(R"("a")"), "226122 # the pattern");
+  EXPECT_HAS(json_of(R"({"items":{"pattern":"(?=a)a","type":"string"}})").encode(R"(["a",1])"), "[1]");
 }
 
 }  // namespace

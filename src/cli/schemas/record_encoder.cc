@@ -104,11 +104,12 @@ Result<client::RecordToSend> RecordEncoder::parse(std::string_view line) const {
 Status RecordEncoder::set(client::RecordToSend& record, registry::Part part,
                           const registry::SchemaChoice& schema, std::string_view json) const {
   const bool is_key = part == registry::Part::kKey;
-  auto bytes = serde_->encode(schema, json);
-  if (!bytes)
+  auto encoded = serde_->encode(schema, json);
+  if (!encoded)
     return invalid_request(fmt::format("cannot encode the {}: {}", is_key ? "key" : "value",
-                                       encoding_failure(bytes.error(), json)));
-  (is_key ? record.key : record.value) = *std::move(bytes);
+                                       encoding_failure(encoded.error(), json)));
+  (is_key ? record.key : record.value) = std::move(encoded->bytes);
+  if (!encoded->note.empty()) warn_(encoded->note);
   // A reader would believe a copied header, and take the new id for a part of the payload.
   std::erase_if(record.headers,
                 [part](const auto& header) { return header.first == registry::schema_header(part); });

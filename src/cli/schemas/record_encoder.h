@@ -9,11 +9,13 @@ namespace moldau::cli {
 
 class RecordEncoder {
  public:
+  using Warn = std::function<void(std::string_view)>;
+
   RecordEncoder() = default;
   // Each choice is resolved or not set.
   RecordEncoder(std::shared_ptr<registry::Serde> serde, registry::SchemaChoice key,
-                registry::SchemaChoice value)
-      : serde_(std::move(serde)), key_(std::move(key)), value_(std::move(value)) {}
+                registry::SchemaChoice value, Warn warn)
+      : serde_(std::move(serde)), key_(std::move(key)), value_(std::move(value)), warn_(std::move(warn)) {}
 
   // Each part that has a schema is JSON text.
   Status encode(client::RecordToSend& record) const;
@@ -26,6 +28,7 @@ class RecordEncoder {
 
   std::shared_ptr<registry::Serde> serde_;
   registry::SchemaChoice key_, value_;
+  Warn warn_;
 };
 
 }  // namespace moldau::cli

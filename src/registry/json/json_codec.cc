@@ -19,8 +19,8 @@ class JsonCodec final : public Codec {
   Result<Converted> encode(std::string_view json_text) const override {
     if (!schema_) return std::unexpected(schema_.error());
     TRY_ASSIGN(JsonDocument document, read_json_to_encode(json_text));
-    TRY(validate(**schema_, document));
-    return Converted{std::move(document.compact)};
+    TRY_ASSIGN(std::string note, validate(**schema_, document));
+    return Converted{std::move(document.compact), std::move(note)};
   }
 
  private:

@@ -43,8 +43,10 @@ struct Instance {
 
 class Validator {
  public:
-  Validator(const Schema& schema, size_t input_bytes)
-      : schema_(schema), traversal_(input_bytes, kMaxValidationDepth) {}
+  Validator(const Schema& schema, size_t input_bytes, bool assumes_match)
+      : schema_(schema), assumes_match_(assumes_match), traversal_(input_bytes, kMaxValidationDepth) {}
+
+  const std::string& note() const { return traversal_.note(); }
 
   Status run(const Value& value) {
     Status status = check_child({}, schema_.documents.front(), value);
@@ -97,8 +99,10 @@ class Validator {
     for (const Value& part : json::elements(find(&node, "allOf"))) TRY(apply(part, instance));
     if (const Value* branches = find(&node, "anyOf")) TRY(count_matches(*branches, instance));
     if (const Value* branches = find(&node, "oneOf")) {
+      const size_t assumed = assumptions_;
       TRY_ASSIGN(const size_t count, count_matches(*branches, instance));
-      if (count > 1) return traversal_.error(fmt::format("the value matches {} schemas of oneOf", count));
+      if (count > 1 && assumed == assumptions_)
+        return traversal_.error(fmt::format("the value matches {} schemas of oneOf", count));
     }
     if (const Value* excluded = find(&node, "not"); excluded && check_child({}, *excluded, instance.value))
       return traversal_.error("the value matches the schema of \"not\"");
@@ -126,22 +130,26 @@ class Validator {
   }
 
   Status compile_pattern(std::string_view pattern) {
-    if (pattern.size() > kMaxPatternBytes)
-      return traversal_.abort(fmt::format("a pattern exceeds {} bytes", kMaxPatternBytes));
     RE2::Options options(RE2::Quiet);
     options.set_max_mem(kMaxPatternMemory);
     options.set_never_capture(true);
     const RE2& regex = patterns_.try_emplace(pattern, to_re2_syntax(pattern), options).first->second;
-    if (!regex.ok())
-      return traversal_.abort(
-          fmt::format("RE2 cannot compile the pattern {}: {}", quote(pattern), quote(regex.error())));
-    return traversal_.spend(kUnitsPerPattern + 16 * pattern.size() +
-                            static_cast<size_t>(regex.ProgramSize()));
+    const int64_t size = regex.error_code() == RE2::ErrorPatternTooLarge ? kMaxPatternMemory / 64
+                                                                         : std::max(regex.ProgramSize(), 0);
+    return traversal_.spend(kUnitsPerPattern + 16 * pattern.size() + static_cast<size_t>(size));
   }
 
   Result<bool> matches(std::string_view pattern, std::string_view text) {
     TRY(traversal_.check_not_aborted());
-    if (!patterns_.contains(pattern)) TRY(compile_pattern(pattern));
+    if (!patterns_.contains(pattern) && pattern.size() <= kMaxPatternBytes) TRY(compile_pattern(pattern));
+    if (!patterns_.contains(pattern) || !patterns_.at(pattern).ok()) {
+      TRY(traversal_.spend_on_bytes(pattern.size()));
+      if (note().empty())
+        traversal_.add_note(
+            fmt::format("the pattern {} was not checked: RE2 cannot compile it", quote(pattern)));
+      ++assumptions_;
+      return assumes_match_;
+    }
     const RE2& regex = patterns_.at(pattern);
     TRY(traversal_.spend_on_bytes(pattern.size() +
                                   text.size() * static_cast<size_t>(regex.ProgramSize()) / 4));
@@ -231,14 +239,23 @@ class Validator {
   }
 
   const Schema& schema_;
+  const bool assumes_match_;  // of a pattern that RE2 cannot compile
+  size_t assumptions_ = 0;
   Traversal traversal_;
   std::map<std::string_view, RE2> patterns_;  // not in the schema: a cached one would hold their memory
 };
 
 }  // namespace
 
-Status validate(const Schema& schema, const JsonDocument& document) {
-  return Validator(schema, document.compact.size()).run(document.value);
+Result<std::string> validate(const Schema& schema, const JsonDocument& document) {
+  Validator validator(schema, document.compact.size(), true);
+  const Status status = validator.run(document.value);
+  if (status) return validator.note();
+  if (validator.note().empty()) return std::unexpected(status.error());
+  // Under `not` or `if`, the assumed match may be the only fault. Otherwise both assumptions fail.
+  Validator opposite(schema, document.compact.size(), false);
+  if (opposite.run(document.value)) return validator.note();
+  return std::unexpected(status.error());
 }
 
 }  // namespace moldau::registry::json_schema

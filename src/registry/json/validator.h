@@ -5,6 +5,7 @@
 
 namespace moldau::registry::json_schema {
 
-Status validate(const Schema& schema, const JsonDocument& document);
+// Returns a note on what could not be checked, or an empty text.
+Result<std::string> validate(const Schema& schema, const JsonDocument& document);
 
 }  // namespace moldau::registry::json_schema

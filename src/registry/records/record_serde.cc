@@ -81,12 +81,13 @@ Result<SchemaChoice> RecordSerde::resolve(const SchemaChoice& choice) {
   return resolved;
 }
 
-Result<std::string> RecordSerde::encode(const SchemaChoice& choice, std::string_view json) {
+Result<Encoded> RecordSerde::encode(const SchemaChoice& choice, std::string_view json) {
   TRY(check_schema_choice(choice));
   TRY_ASSIGN(const SchemaChoice resolved, choice.subject.empty() ? choice : resolve(choice));
   TRY_ASSIGN(const LoadedCodec loaded, chosen_codec(resolved, Reload::kIfStale));
   TRY_ASSIGN(Converted payload, loaded.codec->encode(json));
-  return resolved.id ? with_schema_id(*resolved.id, payload.data) : std::move(payload.data);
+  return Encoded{resolved.id ? with_schema_id(*resolved.id, payload.data) : std::move(payload.data),
+                 std::move(payload.note)};
 }
 
 Result<LoadedCodec> RecordSerde::registered_codec(const SchemaAddress& address, const std::string& message,

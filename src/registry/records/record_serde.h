@@ -26,7 +26,7 @@ class RecordSerde final : public Serde {
   Decoding decode(std::string_view topic, const RecordView& record, Part part,
                   const DecodeOptions& options) override;
   Result<SchemaChoice> resolve(const SchemaChoice& choice) override;
-  Result<std::string> encode(const SchemaChoice& choice, std::string_view json) override;
+  Result<Encoded> encode(const SchemaChoice& choice, std::string_view json) override;
   bool has_registry() const override { return registry_.is_configured(); }
   std::vector<std::string> local_messages() const override { return protos_.messages(); }
 

@@ -125,7 +125,7 @@ TEST_F(RecordSerdeTest, ChecksTheSubjectsOfACachedSchemaToo) {
 
 TEST_F(RecordSerdeTest, EscapesSubjects) {
   bodies_["/subjects/a%2Fb%20c%2B%3F%0A/versions/latest"] = R"({"id":1,"schema":"\"int\""})";
-  EXPECT_EQ(serde_.encode({.subject = "a/b c+?\n"}, "-1").value(), with_schema_id(1, "\x01"));
+  EXPECT_EQ(serde_.encode({.subject = "a/b c+?\n"}, "-1").value().bytes, with_schema_id(1, "\x01"));
   for (const char* subject : {".", "..", "a/../../config", ":.other:a"})
     EXPECT_FALSE(serde_.resolve({.subject = subject}));
   EXPECT_EQ(asked_.size(), 2u);

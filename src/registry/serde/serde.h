@@ -55,6 +55,11 @@ struct SchemaChoice {
   bool is_set() const { return id || !subject.empty() || version || !message.empty(); }
 };
 
+struct Encoded {
+  std::string bytes;
+  std::string note = {};  // what could not be checked
+};
+
 class Serde {
  public:
   virtual ~Serde() = default;
@@ -65,7 +70,7 @@ class Serde {
   // Errors: BROKER_NOT_AVAILABLE if the registry does not serve us, otherwise INVALID_REQUEST.
   virtual Result<SchemaChoice> resolve(const SchemaChoice& choice) = 0;
   // The choice need not be resolved. Errors: as above.
-  virtual Result<std::string> encode(const SchemaChoice& choice, std::string_view json) = 0;
+  virtual Result<Encoded> encode(const SchemaChoice& choice, std::string_view json) = 0;
 
   virtual bool has_registry() const = 0;
   virtual std::vector<std::string> local_messages() const = 0;

@@ -107,10 +107,10 @@ Result<std::string> TopicSchemas::encode(registry::Part part, registry::SchemaCh
   const std::string_view name = part == registry::Part::kKey ? "key" : "value";
   if (choice.subject.empty() && choice.message.empty()) choice.subject = fmt::format("{}-{}", topic_, name);
   if (!choice.subject.empty() && !is_administrator()) TRY(check_subjects({&choice.subject, 1}));
-  auto bytes = serde_.encode(choice, text);
-  if (!bytes)
-    bytes.error().message = fmt::format("The {} cannot be encoded: {}", name, bytes.error().message);
-  return bytes;
+  auto encoded = serde_.encode(choice, text);
+  if (encoded) return std::move(encoded->bytes);
+  return fail(encoded.error().code,
+              fmt::format("The {} cannot be encoded: {}", name, encoded.error().message));
 }
 
 }  // namespace moldau::console
