@@ -40,10 +40,15 @@ Result<std::string> read_authorization(const tls::Lookup& lookup, std::string_vi
   return "Basic " + protocol::to_base64(as_bytes(user_info));
 }
 
+// A node has the keys of its table. A Java client's file may have any of Kafka's TLS keys as well.
+bool is_registry_key(std::string_view prefix, std::string_view key) {
+  return config::find(config::broker_keys(), std::string(kNodePrefix).append(key)) ||
+         (prefix == kClientPrefix && key.starts_with("ssl.") && config::find(config::broker_keys(), key));
+}
+
 Result<Settings> read_prefixed_settings(const config::Properties& properties, std::string_view prefix) {
-  // Nodes and commands have the same keys: those of the node's table.
   const tls::Lookup lookup = [&](std::string_view key) -> std::optional<std::string> {
-    if (!config::find(config::broker_keys(), std::string(kNodePrefix).append(key))) return std::nullopt;
+    if (!is_registry_key(prefix, key)) return std::nullopt;
     const auto at = properties.find(std::string(prefix).append(key));
     return at == properties.end() ? std::nullopt : std::optional(at->second);
   };
@@ -63,7 +68,7 @@ Status check_client_keys(const config::Properties& properties) {
   for (const auto& [key, value] : properties) {
     if (!key.starts_with(kClientPrefix) || key.ends_with(".credentials.source")) continue;
     const std::string node_key = std::string(kNodeOnly) + key;
-    if (config::find(config::broker_keys(), node_key)) continue;
+    if (is_registry_key(kClientPrefix, key.substr(kClientPrefix.size()))) continue;
     const std::string_view meant = config::nearest(config::broker_keys(), node_key);
     if (!meant.starts_with(kNodePrefix)) return invalid_config(fmt::format("the key {} is not known", key));
     return invalid_config(

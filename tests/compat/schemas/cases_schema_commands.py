@@ -109,6 +109,8 @@ def the_registry_is_reached_with_tls_and_a_login(context):
     trust, key = authority.trust_store("schema.registry."), authority.issue("ann").key_store("schema.registry.")
     login = {"basic.auth.user.info": "ann:s3cret"}
     assert shown(trust | key | login) == 42
+    assert shown(trust | key | login | {"schema.registry.ssl.protocol": "TLSv1.2",
+                                        "schema.registry.ssl.endpoint.identification.algorithm": "https"}) == 42
     assert "certificate" in shown(key | login)
     assert "cannot be reached" in shown(trust | login)
     assert "needs a login" in shown(trust | key)
