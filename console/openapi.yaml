@@ -903,7 +903,7 @@ components:
           required: [json, format]
           properties:
             json: {type: string, description: "JSON text, so that 64-bit numbers survive any parser."}
-            format: {enum: [avro, protobuf, json, internal]}
+            format: {enum: [avro, protobuf, json, internal, int32, int64, double]}
             schema_id: {type: integer}
             message: {type: string, description: The full name of a Protobuf message.}
             note: {type: string, description: What the JSON does not show exactly.}
@@ -992,6 +992,8 @@ components:
         whole: {type: boolean, description: "Return up to 4 MiB of each key and value, instead of 64 KiB."}
         key_message: {type: string, description: Decode the keys as this message of the node's .proto files.}
         value_message: {type: string, description: Decode the values as this message.}
+        key_format: {type: string, description: "In place of a message: auto, schema, bytes, int32, int64 or double."}
+        value_format: {type: string, description: The same for the values.}
     Record:
       type: object
       required: [partition, offset, timestamp, key, value, headers]

@@ -75,8 +75,10 @@ class RecordPrinter {
   bool operator()(const std::string& topic, int32_t partition, const RecordView& original) {
     DecodedRecord record{original};
     if (const auto& serde = schemas_.serde) {
-      record.key = serde->decode(topic, original, registry::Part::kKey, {schemas_.key.message});
-      record.value = serde->decode(topic, original, registry::Part::kValue, {schemas_.value.message});
+      record.key = serde->decode(topic, original, registry::Part::kKey,
+                                 {.message = schemas_.key.message, .format = schemas_.key.format});
+      record.value = serde->decode(topic, original, registry::Part::kValue,
+                                   {.message = schemas_.value.message, .format = schemas_.value.format});
     }
     if (!filter_.empty() && !record.contains(filter_)) {
       warn_undecoded(topic, partition, record);  // its text might have matched

@@ -65,7 +65,8 @@ Result<bool> remove_decoded_part(json::Object& members, const std::string& name,
   const bool was_decoded = members.erase(name + "_schema") > 0;
   if (was_decoded && !has_schema)
     return invalid_request(fmt::format(
-        "the {0} was decoded, so it needs --{0}-subject, --{0}-schema-id or --{0}-message", name));
+        "the {0} was decoded, so it needs --{0}-subject, --{0}-schema-id, --{0}-message or --{0}-format",
+        name));
   const json::Value* given = members.if_contains(name);
   if (!has_schema || !given || (given->is_null() && !was_decoded)) return false;
   members.erase(name);

@@ -39,6 +39,17 @@ CLI::Option* add_message_option(CLI::App& app, const std::string& part, registry
       ->check(refuse_empty_name);
 }
 
+CLI::Option* add_format_option(CLI::App& app, const std::string& part, registry::SchemaChoice& choice,
+                               registry::PartFormat first, const std::string& help) {
+  const auto names = std::span(registry::kPartFormats).subspan(static_cast<size_t>(first));
+  return app
+      .add_option_function<std::string>(
+          "--" + part + "-format",
+          [&choice](const std::string& name) { choice.format = *registry::parse_part_format(name); }, help)
+      ->check(CLI::IsMember(std::vector<std::string>(names.begin(), names.end())))
+      ->excludes("--" + part + "-message");
+}
+
 void add_schema_choice(CLI::App& app, const std::string& part, registry::SchemaChoice& choice) {
   const std::string encode = "encode each " + part + " from JSON, with ";
   const CLI::Validator positive = CLI::Range(1, INT32_MAX).description("");
@@ -56,6 +67,10 @@ void add_schema_choice(CLI::App& app, const std::string& part, registry::SchemaC
       ->check(positive)
       ->excludes(subject);
   add_message_option(app, part, choice, "in the registry's schema (default: its first) or else in --proto");
+  add_format_option(app, part, choice, registry::PartFormat::kInt32,
+                    "write each " + part + " as such a big-endian number")
+      ->excludes(subject)
+      ->excludes("--" + part + "-schema-id");
 }
 
 Result<std::shared_ptr<registry::Serde>> open_command_serde(const SchemaEnvironment& environment,
@@ -81,6 +96,9 @@ void add_decoding_options(CLI::App& app, SchemaOptions& options) {
   add_schema_sources(app, options);
   add_message_option(app, "key", options.key, "as in shop.Order")->needs("--proto");
   add_message_option(app, "value", options.value, "as in shop.Order")->needs("--proto");
+  add_format_option(app, "key", options.key, {},
+                    "decode each key by its schema id, not at all, or as a big-endian number");
+  add_format_option(app, "value", options.value, {}, "the same for each value");
 }
 
 void add_encoding_options(CLI::App& app, SchemaOptions& options) {

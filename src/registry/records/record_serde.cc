@@ -4,6 +4,7 @@
 
 #include "registry/compile.h"
 #include "registry/records/internal_records.h"
+#include "registry/records/plain_numbers.h"
 #include "registry/records/wire_format.h"
 
 namespace moldau::registry {
@@ -30,6 +31,14 @@ Decoding decode_payload(const LoadedCodec& loaded, Bytes payload, std::string_vi
                  std::move(json->note)};
 }
 
+// A mirror puts a prefix before the topic's name.
+bool are_of_other_topics(const Subjects& subjects, std::string_view topic) {
+  return !subjects.names.empty() && std::ranges::all_of(subjects.names, [&](const std::string& name) {
+    return (name.ends_with("-key") || name.ends_with("-value")) &&
+           !fmt::format(".{}", topic).ends_with('.' + name.substr(0, name.rfind('-')));
+  });
+}
+
 Status check_schema_choice(const SchemaChoice& choice) {
   if (!choice.is_set()) return invalid_request("a schema id, a subject or a message is needed");
   if (choice.id && !choice.subject.empty()) return invalid_request("a schema id excludes a subject");
@@ -48,7 +57,8 @@ Status check_schema_choice(const SchemaChoice& choice) {
 Decoding RecordSerde::decode(std::string_view topic, const RecordView& record, Part part,
                              const DecodeOptions& options) {
   const std::optional<Bytes> bytes = bytes_of(record, part);
-  if (!bytes) return std::nullopt;
+  if (!bytes || options.format == PartFormat::kBytes) return std::nullopt;
+  if (is_number(options.format)) return decode_number(options.format, *bytes);
   if (has_internal_records(topic)) return decode_internal_record(topic, record, part);
   if (!options.message.empty()) {
     TRY_ASSIGN(const LoadedCodec loaded, local_codec(options.message, Reload::kIfStale));
@@ -61,16 +71,45 @@ Decoding RecordSerde::decode(std::string_view topic, const RecordView& record, P
   TRY_ASSIGN(const auto frame, read_schema_frame(record, part));
   if (!frame) return std::nullopt;
   const Reload reload = options.may_ask_registry || !has_registry() ? Reload::kIfStale : Reload::kNever;
+  // A 64-bit number from 2^24 on begins like a schema id.
+  const bool needs_evidence = options.format == PartFormat::kAuto && frame->payload.size() < bytes->size();
+  const bool may_be_number = needs_evidence && bytes->size() == sizeof(int64_t);
+  if (may_be_number && part == Part::kKey) {
+    TRY_ASSIGN(const bool has_subject, has_key_subject(topic, reload));
+    if (!has_subject) return std::nullopt;
+  }
+  const auto subjects = [&] {
+    return subjects_.get(frame->address.path, reload, [&] { return registry_.subjects_of(frame->address); });
+  };
   if (options.check_subjects) {
-    const auto load = [&] { return registry_.subjects_of(frame->address); };
-    TRY_ASSIGN(const Subjects subjects, subjects_.get(frame->address.path, reload, load));
-    TRY(options.check_subjects(subjects.names));
+    TRY_ASSIGN(const Subjects known, subjects());
+    TRY(options.check_subjects(known.names));
   }
   TRY_ASSIGN(const LoadedCodec loaded, registered_codec(frame->address, {}, reload));
-  return decode_payload(loaded, as_bytes(frame->payload), frame->address.name, frame->address.id);
+  TRY_ASSIGN(auto decoded,
+             decode_payload(loaded, as_bytes(frame->payload), frame->address.name, frame->address.id));
+  if ((may_be_number || (needs_evidence && part == Part::kKey && !decoded->note.empty())) &&
+      are_of_other_topics(subjects().value_or(Subjects()), topic))
+    return invalid_request(fmt::format(
+        "it may only look like {}, which belongs to other topics; choose its format", frame->address.name));
+  return decoded;
+}
+
+Result<bool> RecordSerde::has_key_subject(std::string_view topic, Reload reload) {
+  TRY_ASSIGN(const SchemaAddress subject,
+             SchemaAddress::of_subject(fmt::format("{}-key", topic), std::nullopt));
+  const auto found = subjects_.get(subject.path, reload, [&]() -> Result<Subjects> {
+    TRY(registry_.id_of(subject));
+    return {};
+  });
+  if (!found && found.error().code != ErrorCode::kInvalidRequest) return std::unexpected(found.error());
+  if (!found && topic.contains('.'))
+    return has_key_subject(topic.substr(topic.find('.') + 1), reload);  // of a mirror
+  return found.has_value();
 }
 
 Result<SchemaChoice> RecordSerde::resolve(const SchemaChoice& choice) {
+  if (choice.format != PartFormat::kAuto) return choice;
   TRY(check_schema_choice(choice));
   SchemaChoice resolved{.id = choice.id, .message = choice.message};
   if (!choice.subject.empty()) {
@@ -82,6 +121,7 @@ Result<SchemaChoice> RecordSerde::resolve(const SchemaChoice& choice) {
 }
 
 Result<Encoded> RecordSerde::encode(const SchemaChoice& choice, std::string_view json) {
+  if (is_number(choice.format)) return encode_number(choice.format, json);
   TRY(check_schema_choice(choice));
   TRY_ASSIGN(const SchemaChoice resolved, choice.subject.empty() ? choice : resolve(choice));
   TRY_ASSIGN(const LoadedCodec loaded, chosen_codec(resolved, Reload::kIfStale));

@@ -34,6 +34,7 @@ class RecordSerde final : public Serde {
   Result<LoadedCodec> registered_codec(const SchemaAddress& address, const std::string& message,
                                        Reload reload);
   Result<LoadedCodec> local_codec(const std::string& message, Reload reload);
+  Result<bool> has_key_subject(std::string_view topic, Reload reload);
   Result<LoadedCodec> chosen_codec(const SchemaChoice& resolved, Reload reload);
 
   RegistryClient registry_;

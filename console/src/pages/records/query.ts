@@ -5,6 +5,8 @@ import { parseInteger } from "../../lib/address";
 
 export const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
 
+export const NUMBERS = { int32: "32-bit integer", int64: "64-bit integer", double: "Double" };
+
 export type Query = Omit<Api["RecordQuery"], "start"> & { start: keyof typeof STARTS };
 
 export function queryOf(parameters: URLSearchParams): Query {
@@ -14,7 +16,7 @@ export function queryOf(parameters: URLSearchParams): Query {
   if (start === "offset" || start === "time") query[start] = parseInteger(parameters.get(start)) ?? 0;
   const partition = parseInteger(parameters.get("partition"));
   if (partition !== undefined) query.partition = partition;
-  for (const name of ["filter", "key_message", "value_message"] as const) {
+  for (const name of ["filter", "key_message", "value_message", "key_format", "value_format"] as const) {
     const text = parameters.get(name);
     if (text) query[name] = text;
   }

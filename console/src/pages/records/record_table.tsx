@@ -6,10 +6,11 @@ import { bytes, capitalized, time, visible } from "../../lib/format";
 import { Name } from "../../parts/layout";
 import { Badge, Notice } from "../../parts/states";
 import { recordKey } from "./kept";
+import { NUMBERS } from "./query";
 
 type View = "JSON" | "Text" | "Hex";
 
-const FORMATS = { avro: "Avro", protobuf: "Protobuf", json: "JSON Schema", internal: "Internal" };
+const FORMATS = { avro: "Avro", protobuf: "Protobuf", json: "JSON Schema", internal: "Internal", ...NUMBERS };
 
 /** Sets whether these records are selected. */
 type Select = (records: Api["Record"][], selected: boolean) => void;

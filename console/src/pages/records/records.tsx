@@ -10,7 +10,7 @@ import { DialogButton } from "../../parts/dialog";
 import { Checkbox, Select, submitted, TextField } from "../../parts/fields";
 import { Notice } from "../../parts/states";
 import { ProduceRecord } from "./produce";
-import { type Query, queryOf, STARTS } from "./query";
+import { NUMBERS, type Query, queryOf, STARTS } from "./query";
 import { Results } from "./results";
 import { TrimRecords } from "./trim";
 
@@ -81,22 +81,27 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
   );
 }
 
-/** Records without a registry's prefix do not name their Protobuf message. */
-function MessageChoice({ query, messages }: { query: Query; messages: string[] }): VNode | null {
-  if (!messages.length) return null;
-  const options = { "": "Automatic", ...Object.fromEntries(messages.map((name) => [name, name])) };
-  const choice = (label: string, key: "key_message" | "value_message"): VNode => (
+/** Records without a registry's prefix do not name their format. */
+function FormatChoice({ query, messages }: { query: Query; messages: string[] }): VNode {
+  const formats = { "": "Automatic", schema: "By schema id", bytes: "Bytes", ...NUMBERS };
+  const options = { ...formats, ...Object.fromEntries(messages.map((name) => [name, name])) };
+  const choice = (label: string, part: "key" | "value"): VNode => (
     <Select
       label={label}
       options={options}
-      value={query[key] ?? ""}
-      onChange={(name) => changeQuery({ [key]: name || undefined })}
+      value={query[`${part}_message`] ?? query[`${part}_format`] ?? ""}
+      onChange={(name) =>
+        changeQuery({
+          [`${part}_message`]: messages.includes(name) ? name : undefined,
+          [`${part}_format`]: name && !messages.includes(name) ? name : undefined,
+        })
+      }
     />
   );
   return (
     <div class="toolbar">
-      {choice("Decode keys as", "key_message")}
-      {choice("Decode values as", "value_message")}
+      {choice("Decode keys as", "key")}
+      {choice("Decode values as", "value")}
     </div>
   );
 }
@@ -131,7 +136,7 @@ export function Records({ topic, address }: { topic: string; address: Address })
           </DialogButton>
         </div>
       </div>
-      <MessageChoice query={query} messages={formats.messages} />
+      <FormatChoice query={query} messages={formats.messages} />
       {produced && (
         <Notice tone="good">
           Produced to{" "}

@@ -163,12 +163,13 @@ Status choose_searched_partitions(const client::TopicInfo& topic, std::optional<
   return {};
 }
 
-Status choose_local_messages(const Fields& fields, TopicSchemas& schemas) {
-  TRY_ASSIGN(const auto key, fields.optional_text("key_message"));
-  TRY_ASSIGN(const auto value, fields.optional_text("value_message"));
-  if (key) TRY(schemas.choose_message(registry::Part::kKey, *key));
-  if (value) TRY(schemas.choose_message(registry::Part::kValue, *value));
-  return {};
+Status choose_decoding(const Fields& fields, TopicSchemas& schemas, registry::Part part,
+                       const std::string& name) {
+  TRY_ASSIGN(const auto message, fields.optional_text(name + "_message"));
+  TRY_ASSIGN(const auto format, fields.optional_text(name + "_format"));
+  if (message && format) return invalid_request(fmt::format("{0}_message excludes {0}_format.", name));
+  return message ? schemas.choose_message(part, *message)
+                 : schemas.choose_format(part, format.value_or("auto"));
 }
 
 // ---- Producing
@@ -248,7 +249,8 @@ Error produce_error(const std::string& topic, const Error& error) {
 Result<json::Object> read_records(const Call& call) {
   TRY_ASSIGN(const Fields fields,
              Fields::of(call.body, {"start", "offset", "time", "positions", "topic_id", "partition", "filter",
-                                    "read_committed", "limit", "whole", "key_message", "value_message"}));
+                                    "read_committed", "limit", "whole", "key_message", "value_message",
+                                    "key_format", "value_format"}));
   TRY_ASSIGN(RecordQuery query, read_record_query(fields));
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
   TRY_ASSIGN(const auto topic_id, fields.optional_text("topic_id"));
@@ -262,7 +264,8 @@ Result<json::Object> read_records(const Call& call) {
   TRY(choose_searched_partitions(topic, partition, query));
   query.is_tiered = is_tiered_topic(call, topic.name);
   TopicSchemas schemas(call, topic.name);
-  TRY(choose_local_messages(fields, schemas));
+  TRY(choose_decoding(fields, schemas, registry::Part::kKey, "key"));
+  TRY(choose_decoding(fields, schemas, registry::Part::kValue, "value"));
   query.presentation.decode = [&](const RecordView& record, registry::Part part) {
     return schemas.decode(record, part);
   };

@@ -83,13 +83,22 @@ Status TopicSchemas::choose_message(registry::Part part, std::string message) {
   return {};
 }
 
+Status TopicSchemas::choose_format(registry::Part part, std::string_view name) {
+  const auto format = registry::parse_part_format(name);
+  if (!format)
+    return invalid_request(
+        fmt::format("A format must be one of {}.", fmt::join(registry::kPartFormats, ", ")));
+  formats_[part] = *format;
+  return {};
+}
+
 registry::Decoding TopicSchemas::decode(const RecordView& record, registry::Part part) {
   const Duration elapsed = cluster_.wire().now() - start_;
   if (elapsed > kMaxDecodingTime) {
     has_undecoded_ = true;
     return fail(ErrorCode::kRequestTimedOut, "Decoding this page took too long.");
   }
-  registry::DecodeOptions options{messages_[part], elapsed < kMaxRegistryTime};
+  registry::DecodeOptions options{messages_[part], elapsed < kMaxRegistryTime, {}, formats_[part]};
   if (serde_.has_registry() && !is_administrator())
     options.check_subjects = [this](std::span<const std::string> subjects) {
       return check_subjects(subjects);

@@ -23,6 +23,7 @@ class TopicSchemas {
   Result<std::vector<std::string>> local_messages();
   // Decodes this part of all records as one of those messages.
   Status choose_message(registry::Part part, std::string message);
+  Status choose_format(registry::Part part, std::string_view name);
   // Only for records that the user has fetched. Late in the call, it stops waiting for the registry, and then decoding.
   registry::Decoding decode(const RecordView& record, registry::Part part);
   bool has_undecoded() const { return has_undecoded_; }
@@ -41,6 +42,7 @@ class TopicSchemas {
   const std::string topic_;
   const Instant start_;
   std::map<registry::Part, std::string> messages_;
+  std::map<registry::Part, registry::PartFormat> formats_;
   std::map<std::string, Result<int32_t>, std::less<>> operations_;  // by topic, as in Metadata
   std::optional<bool> is_administrator_;
   bool has_undecoded_ = false;

@@ -1,0 +1,38 @@
+"""Records are shown and written as they are, in bounded memory (docs/operate/schemas.md)."""
+import json
+
+from compat.schemas.cases_schema_commands import node_with, registry_of_ints
+from harness.commands import lines, moldau
+from harness.schema_registry import framed
+
+
+def test_a_plain_number_is_not_taken_for_a_record_of_another_topic(context):
+    registry, node = registry_of_ints(context), node_with(context)
+    number = int.from_bytes(framed(registry.register("customers-key", '"long"'), b"\x80\x80\x01"))
+    moldau(node, "produce", "t", "-k", "=", "--key-format", "int64", "--value-format", "int64", input=b"%d=%d" % (number, number))
+
+    def shown(*options):
+        [record] = lines(node, "t", "-e", "--schema-registry", registry.url, *options)
+        return record.get("key"), record.get("value")
+    assert shown() == shown("--key-format", "int32") == (None, None)
+    assert shown("--key-format", "int64", "--value-format", "schema") == (number, 8192)
+    registry.register("t-key", '"long"')
+    assert shown("--value-format", "bytes") == (8192, None)
+
+
+def test_a_record_with_a_note_is_no_exact_copy(context):
+    at, node = ("--schema-registry", registry_of_ints(context).url), node_with(context, framed(1, b"\x54\0"))
+    printed = moldau(node, "consume", "t", "-e", *at)
+    assert printed.stdout == "42\n" and "1 bytes follow" in printed.stderr
+    line = json.dumps(lines(node, "t", "-e", *at)[0]).encode()
+    assert "no exact copy" in moldau(node, "produce", "t", "--input", "json", "--value-schema-id", "1", *at, input=line, check=False).stderr
+
+
+def test_local_files_serve_an_any_and_records_without_indexes(context, tmp_path):
+    (tmp_path / "a.proto").write_text('import "google/protobuf/any.proto";'
+                                      'message Box { optional string id = 1; optional google.protobuf.Any event = 2; }')
+    (tmp_path / "b.proto").write_text("package shop; message Paid { optional string who = 1; }")
+    node, local = node_with(context, framed(1, b"\x0a\x04lamp")), ("--proto", tmp_path, "--value-message", "Box")
+    value = {"event": {"@type": "types.example/shop.Paid", "who": "ann"}}
+    moldau(node, "produce", "t", *local, input=json.dumps(value).encode())
+    assert [record["value"] for record in lines(node, "t", "-e", *local)] == [{"id": "lamp"}, value]
