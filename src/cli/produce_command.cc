@@ -41,6 +41,19 @@ Result<RecordEncoder> open_encoder(Session& session, const SchemaOptions& option
                        });
 }
 
+// Of the JSON object, array or string at the start, which may contain the key separator. 0: there is none.
+size_t bracketed_size(std::string_view line) {
+  bool in_string = false;
+  int depth = 0;
+  for (size_t at = 0; at < line.size(); at += line[at] == '\\' ? 2 : 1) {
+    const char c = line[at];
+    if (c == '"') in_string = !in_string;
+    if (!in_string) depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+    if (!in_string && depth == 0) return at == 0 ? 0 : at + 1;
+  }
+  return 0;
+}
+
 Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncoder& encoder,
                                std::string line) {
   RecordToSend record;
@@ -48,7 +61,9 @@ Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncode
     TRY_ASSIGN(record, encoder.parse(line));
   } else {
     const std::string& separator = options.key_separator;
-    const size_t at = separator.empty() ? line.npos : line.find(separator);
+    const size_t at = separator.empty()
+                          ? line.npos
+                          : line.find(separator, options.schemas.key.is_set() ? bracketed_size(line) : 0);
     if (!separator.empty() && at == line.npos)
       return fail(ErrorCode::kInvalidRequest, fmt::format("the key separator {} is missing", separator));
     if (at != line.npos) {

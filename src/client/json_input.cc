@@ -13,10 +13,24 @@ bool has_trailing_comma(std::string_view text) {
   return false;
 }
 
+std::string without_strings(std::string_view text) {
+  std::string bare;
+  bool in_string = false;
+  for (size_t at = 0; at < text.size(); at += text[at] == '\\' ? 2 : 1) {
+    if (text[at] == '"') in_string = !in_string;
+    if (!in_string) bare += text[at];
+  }
+  return bare;
+}
+
 std::string_view likely_json_mistake(std::string_view text) {
   if (text.empty()) return "the text is empty";
   if (text.starts_with("```")) return "remove the Markdown fence";
   if (text.starts_with('#') || text.starts_with('/')) return "JSON has no comments";
+  const std::string bare = without_strings(text);
+  if (bare.contains('\'')) return "JSON needs double quotes, not single ones";
+  if (bare.contains("NaN") || bare.contains("Infinity")) return "write NaN and Infinity in double quotes";
+  if (text.find_first_of("{[\"") == text.npos) return "a string needs double quotes";
   if (text.starts_with('[')) return "an object is expected, not an array";
   if (text == "{") return "an object must be on one line; jq -c does that";
   if (has_trailing_comma(text)) return "JSON allows no comma after the last element";

@@ -36,3 +36,14 @@ def test_local_files_serve_an_any_and_records_without_indexes(context, tmp_path)
     value = {"event": {"@type": "types.example/shop.Paid", "who": "ann"}}
     moldau(node, "produce", "t", *local, input=json.dumps(value).encode())
     assert [record["value"] for record in lines(node, "t", "-e", *local)] == [{"id": "lamp"}, value]
+
+
+def test_mistakes_in_json_are_named_and_a_key_may_contain_the_separator(context):
+    registry, node = registry_of_ints(context), node_with(context)
+    registry.register("t-key", '{"type":"map","values":"double"}')
+    at = ("--schema-registry", registry.url)
+    produce = ("produce", "t", *at, "-k", ":", "--key-subject", "t-key")
+    for key, advice in (b'{"n":NaN}', "write NaN"), (b"{'n':1}", "not single"), (b"order-7", "needs double quotes"):
+        assert advice in moldau(node, *produce, input=key + b":x", check=False).stderr
+    moldau(node, *produce, input=b'{"}:":1.5}:a:b')
+    assert [(record["key"], record["value"]) for record in lines(node, "t", "-e", *at)] == [({"}:": 1.5}, "a:b")]
