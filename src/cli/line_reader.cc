@@ -4,12 +4,12 @@
 #include <istream>
 #include <utility>
 
+#include "base/input_limit.h"
 #include "base/utf8.h"
 
 namespace moldau::cli {
 namespace {
 
-constexpr size_t kMaxLineBytes = size_t{256} << 20;
 constexpr size_t kBytesToFindLineFeed = size_t{1} << 20;
 
 }  // namespace
@@ -22,8 +22,8 @@ bool LineReader::has_more() const {
 Status LineReader::fill() {
   text_.erase(0, begin_);
   searched_ -= std::exchange(begin_, 0);
-  if (text_.size() > kMaxLineBytes) return invalid_request("the line is longer than 256 MiB");
   std::array<char, 16384> piece;
+  TRY(make_room_for_input(text_, 2 * piece.size(), "the line"));  // UTF-16 can grow
   if (in_.get(piece[0])) {  // waits; readsome() takes what has arrived with it
     const auto more = static_cast<size_t>(in_.readsome(piece.data() + 1, piece.size() - 1));
     return decoder_.add({piece.data(), 1 + more}, text_);

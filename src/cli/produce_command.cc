@@ -147,7 +147,8 @@ Status send_lines(Session& session, const ProduceOptions& options, const RecordE
     if (has_line && !*has_line) break;
     if (has_line && is_skipped(options, line)) continue;
     if (has_line) odd_lines.check(number, line);
-    auto record = has_line ? read_line(options, encoder, line) : std::unexpected(has_line.error());
+    auto record =
+        has_line ? read_line(options, encoder, std::exchange(line, {})) : std::unexpected(has_line.error());
     if (!record) {
       TRY(sender.flush());
       return fail(ErrorCode::kInvalidRecord, fmt::format("line {}: {}", number, record.error().message));

@@ -5,6 +5,7 @@
 #include <istream>
 #include <ostream>
 
+#include "base/input_limit.h"
 #include "base/text_decoder.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
@@ -19,15 +20,14 @@ namespace moldau::cli {
 namespace {
 
 Result<std::string> read_plan_from_input(Session& session) {
-  constexpr size_t kMaxBytes = size_t{256} << 20;
   if (session.interactive) session.warn("waiting for the plan on standard input; Ctrl-D ends it");
   LineReader lines(session.in, true);
   std::string text;
-  for (std::string line; text.size() <= kMaxBytes; text += line + "\n") {
+  for (std::string line;; text += line + "\n") {
     TRY_ASSIGN(const bool has_line, lines.next(line));
     if (!has_line) return text;
+    TRY(make_room_for_input(text, line.size() + 1, "the plan"));
   }
-  return invalid_request("the plan is larger than 256 MiB");
 }
 
 Result<std::vector<Move>> read_plan(Session& session, const std::string& path) {

@@ -13,23 +13,24 @@ bool has_trailing_comma(std::string_view text) {
   return false;
 }
 
-std::string without_strings(std::string_view text) {
-  std::string bare;
+size_t count_outside_strings(std::string_view text, std::initializer_list<std::string_view> words) {
+  size_t count = 0;
   bool in_string = false;
   for (size_t at = 0; at < text.size(); at += text[at] == '\\' ? 2 : 1) {
     if (text[at] == '"') in_string = !in_string;
-    if (!in_string) bare += text[at];
+    if (in_string) continue;
+    for (const std::string_view word : words)
+      count += text[at] == word[0] && text.substr(at).starts_with(word);
   }
-  return bare;
+  return count;
 }
 
 std::string_view likely_json_mistake(std::string_view text) {
   if (text.empty()) return "the text is empty";
   if (text.starts_with("```")) return "remove the Markdown fence";
   if (text.starts_with('#') || text.starts_with('/')) return "JSON has no comments";
-  const std::string bare = without_strings(text);
-  if (bare.contains('\'')) return "JSON needs double quotes, not single ones";
-  if (bare.contains("NaN") || bare.contains("Infinity")) return "write NaN and Infinity in double quotes";
+  if (count_outside_strings(text, {"'"}) > 0) return "JSON needs double quotes, not single ones";
+  if (count_outside_strings(text, {"NaN", "Infinity"}) > 0) return "write NaN and Infinity in double quotes";
   if (text.find_first_of("{[\"") == text.npos) return "a string needs double quotes";
   if (text.starts_with('[')) return "an object is expected, not an array";
   if (text == "{") return "an object must be on one line; jq -c does that";
@@ -45,6 +46,10 @@ Result<json::Value> parse_json_input(std::string_view text) {
   const std::string_view mistake = likely_json_mistake(config::trim(text));
   if (!mistake.empty()) json.error().message += " (" + std::string(mistake) + ")";
   return json;
+}
+
+size_t count_json_values(std::string_view text) {
+  return 1 + count_outside_strings(text, {",", "[", "{"});
 }
 
 }  // namespace moldau::client

@@ -2,7 +2,10 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cstdio>
+#include <cstdlib>
 #include <iostream>
+#include <new>
 #include <optional>
 
 #include "cli/operate/all_commands.h"
@@ -147,6 +150,11 @@ int main(int argc, char** argv) {
   cmd::occupy_closed_standard_streams(is_start);
   sasl::export_kerberos_config();
   if (!is_start) std::ios::sync_with_stdio(false);
+  if (!is_start)
+    std::set_new_handler([] {
+      (void)std::fputs("error: out of memory. Is the input larger than you meant it to be?\n", stderr);
+      std::_Exit(1);
+    });
   std::optional<cmd::StartCommand> node;
   int code = 0;
   {

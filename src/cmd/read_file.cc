@@ -1,4 +1,5 @@
 #include "cmd/read_file.h"
+#include "base/input_limit.h"
 
 #include <array>
 #include <cerrno>
@@ -10,7 +11,6 @@
 namespace moldau::cmd {
 
 Result<std::string> read_file(const std::string& path) {
-  constexpr size_t kMaxBytes = size_t{256} << 20;
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), &std::fclose);
   if (!file) return invalid_request(path + ": " + std::strerror(errno));
   std::string bytes;
@@ -18,7 +18,7 @@ Result<std::string> read_file(const std::string& path) {
   while (std::feof(file.get()) == 0) {
     const size_t count = std::fread(piece.data(), 1, piece.size(), file.get());
     if (std::ferror(file.get()) != 0) return invalid_request(path + ": " + std::strerror(errno));
-    if (bytes.size() + count > kMaxBytes) return invalid_request(path + ": the file is larger than 256 MiB");
+    TRY(make_room_for_input(bytes, count, path + ": the file"));
     bytes.append(piece.data(), count);
   }
   return bytes;

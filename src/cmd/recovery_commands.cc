@@ -39,8 +39,11 @@ Result<server::NodeOptions> options_with_environment(NodeConfiguration node) {
 }
 
 Result<NodeBackup> load_backup(const std::string& path) {
-  TRY_ASSIGN(const std::string bytes,
-             server::with_storage_error(io::PosixFileSystem().read_whole(path, kMaxBackupBytes)));
+  io::PosixFileSystem files;
+  const int64_t at_most = files.read_whole(path, std::ssize(kBackupMagic)) == kBackupMagic
+                              ? kMaxBackupBytes
+                              : std::ssize(kBackupMagic);
+  TRY_ASSIGN(const std::string bytes, server::with_storage_error(files.read_whole(path, at_most)));
   auto backup = decode_backup(as_bytes(bytes));
   if (!backup) return invalid_config(path + " " + backup.error().message);
   return backup;

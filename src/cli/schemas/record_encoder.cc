@@ -89,6 +89,10 @@ Status RecordEncoder::encode(client::RecordToSend& record) const {
 }
 
 Result<client::RecordToSend> RecordEncoder::parse(std::string_view line) const {
+  constexpr size_t kMaxValues = 1'000'000;  // parsed, each takes far more memory than its text
+  if (line.size() > kMaxValues && client::count_json_values(line) > kMaxValues)
+    return invalid_request(
+        fmt::format("the JSON has more than {} values; write one record on each line", kMaxValues));
   TRY_ASSIGN(json::Value parsed, client::parse_json_input(line));
   if (!parsed.is_object()) return client::read_record_object(parsed);
   TRY(check_not_truncated(parsed));

@@ -28,17 +28,19 @@ class HiddenInput {
   bool is_terminal_;
 };
 
-std::string read_hidden_line(Session& session, std::string_view prompt) {
+Result<std::string> read_hidden_line(Session& session, std::string_view prompt) {
   const HiddenInput hidden;
   if (session.interactive) session.err << prompt << std::flush;
   std::string line;
-  std::getline(session.in, line);
+  constexpr size_t kMaxBytes = 64 << 10;
+  for (char c = 0; session.in.get(c) && c != '\n'; line += c)
+    if (line.size() == kMaxBytes) return invalid_request("the password is larger than 64 KiB");
   return line;
 }
 
 Result<std::string> read_password_text(Session& session, const std::string& file) {
   if (!file.empty()) return session.read_file(file);
-  std::string password = read_hidden_line(session, "New password: ");
+  TRY_ASSIGN(std::string password, read_hidden_line(session, "New password: "));
   if (session.interactive && !password.empty() && read_hidden_line(session, "Repeat it: ") != password)
     return fail(ErrorCode::kUnacceptableCredential, "the two passwords differ; nothing was changed");
   return password;

@@ -10,7 +10,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kBackupMagic = "moldau-metadata-backup\n";
 constexpr int16_t kBackupVersion = 1;
 
 void put_sized(Writer& out, std::string_view text) {

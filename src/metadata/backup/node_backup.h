@@ -10,6 +10,8 @@
 
 namespace moldau {
 
+inline constexpr std::string_view kBackupMagic = "moldau-metadata-backup\n";  // a file begins with it
+
 struct ListedLog {
   std::string topic;
   TopicPartition id;

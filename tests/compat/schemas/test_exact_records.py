@@ -2,7 +2,9 @@
 import json
 
 from compat.schemas.cases_schema_commands import node_with, registry_of_ints
+from harness.broker import MOLDAU
 from harness.commands import lines, moldau
+from harness.processes import run
 from harness.schema_registry import framed
 
 
@@ -47,3 +49,19 @@ def test_mistakes_in_json_are_named_and_a_key_may_contain_the_separator(context)
         assert advice in moldau(node, *produce, input=key + b":x", check=False).stderr
     moldau(node, *produce, input=b'{"}:":1.5}:a:b')
     assert [(record["key"], record["value"]) for record in lines(node, "t", "-e", *at)] == [({"}:": 1.5}, "a:b")]
+
+
+def test_oversized_input_gets_a_message_within_256_mib(context, tmp_path):
+    node, array, zeros = node_with(context), tmp_path / "array", tmp_path / "zeros"
+    array.write_text("[" + '{"key":"a","value":{"id":7,"n":1}},' * 1_000_000 + "1]")
+    with zeros.open("w") as file:
+        file.truncate(1 << 30)
+
+    def expect(message, line):
+        done = run(["sh", "-c", f"ulimit -d 262144; exec {MOLDAU} {line}"])
+        assert done.returncode in (1, 2) and message in done.stdout + done.stderr, done
+    expect("one record on each line", f"produce t --input json -b {node.bootstrap} <{array}")
+    expect("100 MiB", f"produce t -b {node.bootstrap} <{zeros}")
+    expect("100 MiB", f"config check {zeros}")
+    node.stop()
+    expect("not a file of moldau metadata backup", f"metadata restore {zeros} --config {node.folder}/server.properties --dry-run")
