@@ -25,6 +25,9 @@ Result<LoadedCodec> load_codec(const SchemaSource& source, std::string_view name
 
 Decoding decode_payload(const LoadedCodec& loaded, Bytes payload, std::string_view name,
                         std::optional<int32_t> id) {
+  static std::mutex
+      turn;  // a decoding can take many times the record's size, and the console's run inside the broker
+  const std::lock_guard lock(turn);
   auto json = loaded.codec->decode(payload);
   if (!json) return invalid_request(fmt::format("it does not match {}: {}", name, json.error().message));
   return Decoded{std::move(json->data), format_name(loaded.type), id, std::move(json->message),

@@ -1,11 +1,17 @@
 """Records are shown and written as they are, in bounded memory (docs/operate/schemas.md)."""
+import concurrent.futures
 import json
+import pathlib
+import re
 
+from compat.copies.records import write
 from compat.schemas.cases_schema_commands import node_with, registry_of_ints
 from harness.broker import MOLDAU
 from harness.commands import lines, moldau
+from harness.console import Console
 from harness.processes import run
 from harness.schema_registry import framed
+from harness.topics import create_unreplicated
 
 
 def test_a_plain_number_is_not_taken_for_a_record_of_another_topic(context):
@@ -65,3 +71,20 @@ def test_oversized_input_gets_a_message_within_256_mib(context, tmp_path):
     expect("100 MiB", f"config check {zeros}")
     node.stop()
     expect("not a file of moldau metadata backup", f"metadata restore {zeros} --config {node.folder}/server.properties --dry-run")
+    node.start()
+
+
+def test_six_reads_in_the_console_take_less_than_64_mb(context):
+    registry = registry_of_ints(context)
+    scan = registry.register("t-value", 'syntax = "proto3"; message Scan { repeated int32 points = 1; }', "PROTOBUF")
+    node = context.new_broker({"moldau.schema.registry.url": registry.url}).start()
+    create_unreplicated(node, "t")
+    for _ in range(3):
+        write(node, "t", framed(scan, b"\0\x0a\x80\x80\x25" + b"\1" * (0x25 << 14)))
+
+    def peak_mb():
+        return int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[1]) >> 10
+    before = peak_mb()
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        pages = list(pool.map(lambda _: Console(node.admin_port).post("/topics/t/records/read", {"start": "oldest"}), range(6)))
+    assert all("decoded" in page["records"][0]["value"] for page in pages) and peak_mb() - before < 64

@@ -9,6 +9,7 @@
 #include "client/sender.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
+#include "console/api/records/read_budget.h"
 #include "console/api/records/record_search.h"
 #include "console/api/records/topic_schemas.h"
 #include "console/api/topic_lookup.h"
@@ -263,6 +264,9 @@ Result<json::Object> read_records(const Call& call) {
   if (is_other_topic) query.positions.clear();
   TRY(choose_searched_partitions(topic, partition, query));
   query.is_tiered = is_tiered_topic(call, topic.name);
+  const ReadTurn turn;
+  if (!turn.is_granted())
+    return fail(ErrorCode::kRequestTimedOut, "This node is busy with other reads. Try again.");
   TopicSchemas schemas(call, topic.name);
   TRY(choose_decoding(fields, schemas, registry::Part::kKey, "key"));
   TRY(choose_decoding(fields, schemas, registry::Part::kValue, "value"));
