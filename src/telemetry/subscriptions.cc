@@ -86,7 +86,8 @@ ClientSubscription Subscriptions::of(const ClientIdentity& client) const {
     out.metrics.insert(rule.metrics.begin(), rule.metrics.end());
     out.interval_ms = std::min(out.interval_ms, rule.interval_ms);
   }
-  if (out.metrics.contains("*")) out.metrics = {"*"};
+  // franz-go takes * for a plain prefix.
+  if (out.metrics.contains("*")) out.metrics = {client.software_name == "kgo" ? "org.apache.kafka." : "*"};
   out.id = subscription_id(out, client.instance);
   return out;
 }

@@ -90,6 +90,9 @@ TEST_F(Telemetry, MatchingSubscriptionsAreMergedAndReplaceTheBuiltInOne) {
   using Prefixes = std::set<std::string>;
   configure("g", {{"metrics", "x"}}, ConfigType::kGroup);
   EXPECT_EQ(subscriptions.of(client()).metrics, Prefixes{"*"});
+  ClientIdentity franz = client();
+  franz.software_name = "kgo";
+  EXPECT_EQ(subscriptions.of(franz).metrics, Prefixes{"org.apache.kafka."});
   configure("a", {{"metrics", "a,b"}, {"match", "client_id=app-[12], client_source_port = 5.*"}});
   configure("b", {{"metrics", "b,c"}, {"interval.ms", "500"}, {"match", "client_id=app-1"}});
   EXPECT_EQ(configure("c", {{"metrics", "*"}, {"match", "client_id=(?!x).*"}}).size(), 1U);
