@@ -3,6 +3,8 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <optional>
 #include <protozero/pbf_reader.hpp>
@@ -180,15 +182,27 @@ class MetricsReader {
     }
     // A sum would never recover from a NaN.
     if (!value || (kind.is_delta && !std::isfinite(*value))) return false;
-    if (out_.points.size() == kMaxClientSeries || !resource_.fits()) return false;
+    if (!resource_.fits()) return false;
     for (const auto& [key, text] : resource_.values) labels.add(key, text);
     if (!labels.fits(name.size())) return false;
-    return out_.points
-        .try_emplace(SeriesKey{name, {labels.values.begin(), labels.values.end()}},
-                     Point{*value, kind.is_delta})
-        .second;
+    const auto [added, is_new] = out_.points.try_emplace(
+        SeriesKey{name, {labels.values.begin(), labels.values.end()}}, Point{*value, kind.is_delta});
+    if (!is_new) return false;
+    by_worth_[worth_of(name, labels)].push_back(added);
+    if (out_.points.size() <= kMaxClientSeries) return true;
+    auto& least = *std::ranges::find_if(by_worth_, [](const auto& series) { return !series.empty(); });
+    out_.points.erase(least.back());
+    least.pop_back();
+    return false;
   }
 
+  // The series of many partitions must not displace the client's totals, or the partitions' lags.
+  static size_t worth_of(const std::string& name, const LabelSet& labels) {
+    if (labels.values.contains("partition")) return name.ends_with("_records_lag") ? 1 : 0;
+    return labels.values.contains("topic") ? 1 : 2;
+  }
+
+  std::array<std::vector<decltype(PushedMetrics::points)::iterator>, 3> by_worth_;
   LabelSet resource_;
   PushedMetrics out_;
 };
@@ -197,7 +211,10 @@ class MetricsReader {
 
 Result<PushedMetrics> decode_metrics(Codec codec, Bytes payload, size_t max_bytes) {
   const Result<std::string> data = Decompressor().whole(codec, payload, max_bytes);
-  if (!data) return fail(ErrorCode::kInvalidRecord, data.error().message);
+  if (!data)
+    return fail(data.error().code == ErrorCode::kInvalidRecord ? ErrorCode::kTelemetryTooLarge
+                                                               : ErrorCode::kInvalidRecord,
+                data.error().message);
   try {
     return MetricsReader().read(*data);
   } catch (const protozero::exception& error) {

@@ -13,6 +13,7 @@
 namespace moldau::telemetry {
 
 inline constexpr size_t kMaxClientSeries = 2000;
+inline constexpr size_t kMaxPushExpansion = 8;  // times telemetry.max.bytes, after decompression
 inline constexpr size_t kMaxSeriesLabels = 16;
 inline constexpr size_t kMaxSeriesBytes = 512;  // the name and the labels
 
@@ -41,7 +42,7 @@ struct PushedMetrics {
   uint64_t dropped = 0;  // points that exceed a limit, repeat a series, or are neither gauges nor sums
 };
 
-// INVALID_RECORD if the payload is malformed, or decompresses to more than `max_bytes`.
+// INVALID_RECORD if the payload is malformed. TELEMETRY_TOO_LARGE if it decompresses to more than `max_bytes`.
 Result<PushedMetrics> decode_metrics(Codec codec, Bytes payload, size_t max_bytes);
 
 }  // namespace moldau::telemetry

@@ -47,7 +47,8 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const auto pushed = decode_metrics(static_cast<Codec>(data[0] % kCodecs), {data + 1, size - 1}, 1 << 16);
-  ASSERT(pushed || pushed.error().code == ErrorCode::kInvalidRecord);
+  ASSERT(pushed || pushed.error().code == ErrorCode::kInvalidRecord ||
+         pushed.error().code == ErrorCode::kTelemetryTooLarge);
   if (!pushed) return 0;
   const Subscriptions subscriptions;
   ClientInstances instances(subscriptions, {.max_series = 20});

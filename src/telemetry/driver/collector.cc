@@ -50,7 +50,8 @@ void Collector::admit(Pending pending) {
 void Collector::decode_next() {
   runtime_.pool().call(
       lane_,
-      [push = std::move(pending_.front().push), max_bytes = static_cast<size_t>(max_bytes_)] {
+      [push = std::move(pending_.front().push),
+       max_bytes = kMaxPushExpansion * static_cast<size_t>(max_bytes_)] {
         return decode_metrics(static_cast<Codec>(push.compression_type), push.payload, max_bytes);
       },
       [weak = weak_from_this()](Result<PushedMetrics> decoded) {

@@ -63,7 +63,7 @@ def telemetry_series_are_escaped_and_bounded(context):
     good, padding = gauge(b"good", 1), field(15, bytes(500_000))
     assert push(node, good + good[:-1]) == INVALID_RECORD
     assert push(node, good + padding) == TELEMETRY_TOO_LARGE
-    assert push(node, gzip.compress(good + padding), compression_type=1) == INVALID_RECORD
+    assert push(node, gzip.compress(good + padding), compression_type=1) == TELEMETRY_TOO_LARGE
     assert series(node) == {name: 7}
 
     assert push(node, b"".join(gauge(b"m%d" % i, i) for i in range(10))) == 0
@@ -109,3 +109,12 @@ def telemetry_of_java_counts_every_consumed_record(context):
         wait_until(lambda total=total: consumed() == total, 60, lambda: f"the count in {series(node)}")
     consumer.terminate()
     assert consumed() == 10 and metrics(node)["moldau_telemetry_dropped_points_total"] == 0
+
+
+@case()
+def telemetry_keeps_the_totals_and_lags_of_a_client_with_1000_partitions(context):
+    node = started(context)
+    names = (b"records.lead", b"records.lead.min", b"records.lag.max", b"records.lag.avg", b"records.lag")
+    payload = b"".join(gauge(name, 1, topic=b"t" * 200, partition=b"%d" % index) for name in names for index in range(1000))
+    assert len(payload) > 1 << 20 and push(node, gzip.compress(payload + gauge(b"rate", 1)), compression_type=1) == 0
+    assert [len(series(node, f"kafka_client_{name}{{")) for name in ("rate", "records_lag")] == [1, 1000]
