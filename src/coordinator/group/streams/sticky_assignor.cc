@@ -147,6 +147,8 @@ class StickyPlanner {
       const bool reported = member.offsets && member.offsets->contains(task);
       slot->claims.push_back({basis, reported ? member.offsets->at(task) : 0, index});
     };
+    const auto is_active = [](const auto& entry) { return entry.second.role == Role::kActive; };
+    has_idle_member_ |= !member.assigned || std::ranges::none_of(*member.assigned, is_active);
     if (member.assigned)
       for (const auto& [task, copy] : *member.assigned)
         add(task, copy.role == Role::kActive ? Basis::kRunsIt : Basis::kFollowsIt);
@@ -178,6 +180,11 @@ class StickyPlanner {
         }
       }
     }
+    for (Slot& slot : slots_) {
+      const bool has_copy =
+          slot.stateful && !slot.claims.empty() && slot.claims.front().basis <= Basis::kFollowsIt;
+      if (slot.holders.empty() && has_copy && !has_idle_member_) give(slot, slot.claims.front().member);
+    }
     for (Slot& slot : slots_)
       if (slot.holders.empty()) give(slot, loads_.best_for({}));
   }
@@ -199,8 +206,11 @@ class StickyPlanner {
         give(*slot, claim->member);
       }
     }
-    for (Slot& slot : slots_)
-      while (lacks_copy(slot)) give(slot, loads_.best_for(slot.holders));
+    // The others take turns with the copies of one member's tasks, so they share its work when it fails.
+    std::vector<Slot*> by_owner = by_partition_;
+    std::ranges::stable_sort(by_owner, {}, [](const Slot* slot) { return slot->holders.front(); });
+    for (Slot* slot : by_owner)
+      while (lacks_copy(*slot)) give(*slot, loads_.best_for(slot->holders));
   }
 
   MemberLoads loads_;
@@ -208,6 +218,7 @@ class StickyPlanner {
   // In this order, a member that has too many tasks keeps some of each subtopology.
   std::vector<Slot*> by_partition_;
   std::vector<Tasks> out_;
+  bool has_idle_member_ = false;
 };
 
 }  // namespace

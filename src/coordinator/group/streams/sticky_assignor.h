@@ -1,7 +1,8 @@
 // The sticky task assignor of streams groups.
 //
 // Invariants
-//   TA1  each task is active on exactly one member, and the members' numbers of active tasks differ by at most one
+//   TA1  each task is active on exactly one member. While a member has no active task, the members' numbers of them differ by at
+//        most one. Otherwise a stateful task that has a copy does not go to a member without its state
 //   TA2  a stateful task has min(standby_replicas, processes - 1) standby copies
 //   TA3  no process has two copies of a task
 // Within these, a task stays where it is, or goes to a member that has its state.

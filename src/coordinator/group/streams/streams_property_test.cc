@@ -196,5 +196,20 @@ TEST(StickyTaskAssignor, SpreadsTenThousandTasksOverProcessesWithManyThreads) {
   EXPECT_EQ(in_first, 5'000u);
 }
 
+TEST(StickyTaskAssignor, AFailoverPromotesTheStandbyTasks) {
+  for (ptrdiff_t leaver = 0; leaver < 6; ++leaver) {
+    std::vector<AssignorMember> members{{"p"}, {"q"}, {"r"}, {"s"}, {"t"}, {"u"}};
+    const std::vector<Tasks> before = assign_tasks({{"0", {48, true}}}, members, 1);
+    for (size_t i = 0; i < members.size(); ++i) members[i].assigned = &before[i];
+    members.erase(members.begin() + leaver);
+    const std::vector<Tasks> after = assign_tasks({{"0", {48, true}}}, members, 1);
+    for (size_t i = 0; i < members.size(); ++i) {
+      EXPECT_LE(active_count(after[i]), 11u);
+      for (const auto& [task, copy] : after[i])
+        EXPECT_TRUE(copy.role != Role::kActive || members[i].assigned->contains(task));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace moldau::streams::test
