@@ -97,13 +97,14 @@ class Window::Acquisition {
   int64_t allowance(const Delivery& delivery) {
     const int32_t limit = window_.rules_.delivery_limit;
     const int32_t halvings = delivery.count - std::max(2, (limit + 1) / 2) + 1;
+    const bool is_last = window_.rules_.is_last_attempt(delivery.count);
+    if (is_last && demand_.has_company) return 0;
     if (taken_ == 0) {
       first_count_ = delivery.count;
-      if (halvings > 0)
-        reduced_ =
-            delivery.count >= limit - 1 ? 1 : std::max(1, delivery.first_length >> std::min(halvings, 31));
+      if (halvings > 0) reduced_ = std::max(1, delivery.first_length >> std::min(halvings, 31));
+      if (is_last) reduced_ = 1;
     }
-    if ((halvings > 0 || reduced_) && delivery.count != first_count_) return 0;
+    if ((halvings > 0 || is_last || reduced_) && delivery.count != first_count_) return 0;
     const int64_t most = demand_.max_records + (demand_.record_limit ? 0 : kMaxExcess);
     return std::min(most, reduced_.value_or(most)) - taken_;
   }

@@ -32,6 +32,10 @@ struct Rules {
   Duration backoff{};  // before the second delivery; it doubles for each further one
   Duration max_backoff{};
   bool operator==(const Rules&) const = default;
+  // Whether a record that was delivered so often has one attempt left. It makes that alone in its response.
+  bool is_last_attempt(int32_t deliveries) const {
+    return deliveries > 0 && deliveries >= delivery_limit - 1;
+  }
 };
 
 struct RecordCounts {
@@ -52,6 +56,7 @@ struct Demand {
   int64_t max_records = 0;
   int64_t batch_size = 0;
   bool record_limit = false;
+  bool has_company = false;  // the response has records of another partition
 };
 
 class Window {

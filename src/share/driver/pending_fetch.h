@@ -52,6 +52,7 @@ class PendingFetch {
   bool is_measuring() const { return measuring_; }
   void add_measure(const TopicPartition& id, int64_t bytes);
   void add_records(ports::ShareFetched fetched);
+  void want_no_more() { records_left_ = 0; }
   void add_error(const TopicPartition& id, Error error);
   void note_busy_partition() { deadline_ = std::max(deadline(), began_ + kBusyWait); }
   std::vector<ports::ShareFetched> take_results();

@@ -123,11 +123,12 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
       (batches.back().position + batches.back().size) / (batches.back().end - batches.front().first) + 1,
       kMaxReadBytes);
 
-  const Demand demand{holder, fetch.records_left(), fetch.request().batch_size, fetch.request().record_limit};
+  const Demand demand{holder, fetch.records_left(), fetch.request().batch_size, fetch.request().record_limit,
+                      fetch.has_records()};
   ports::ShareFetched fetched{
       .partition = key_.partition,
       .acquired = stored_.window()->acquire(demand, wanted.first, batches, host_.now())};
-  if (fetched.acquired.empty()) {  // all were skipped; the fetch continues in another task
+  if (fetched.acquired.empty()) {  // all were skipped, or need a fetch of their own
     fetch.note_busy_partition();
     return listener_.on_change(*this);
   }
@@ -142,6 +143,7 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
   if (!read.records.file)
     fetched.copy = read.copy.slice(static_cast<size_t>(first.position), static_cast<size_t>(length));
   fetched.records = {std::move(read.records.file), read.records.position + first.position, length};
+  if (settings_->rules.is_last_attempt(fetched.acquired.front().delivery_count - 1)) fetch.want_no_more();
   fetch.add_records(std::move(fetched));
 }
 
