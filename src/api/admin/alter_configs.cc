@@ -7,6 +7,7 @@
 
 #include "api/access.h"
 #include "api/admin/broker_loggers.h"
+#include "api/admin/dead_letter_access.h"
 #include "api/forward.h"
 #include "api/waiting_call.h"
 #include "config/alteration.h"
@@ -116,6 +117,13 @@ class Preparation {
       case ConfigType::kGroup:
         if (!goes_in_envelope())
           TRY(authorize(resource));  // otherwise the controller does, with its own ACLs and super users
+        if (static_cast<ConfigType>(resource.resource_type) == ConfigType::kGroup) {
+          DynamicValues given;
+          for (const auto& entry : resource.configs)
+            given[std::string(entry.name)] =
+                Kind<Request>::may_be_null(entry) ? "" : entry.value.value_or("");
+          TRY(authorize_dead_letters(services_, call_, resource.resource_name, given));
+        }
         return true;
       case ConfigType::kBroker: TRY(prepare_broker(resource)); return true;
       case ConfigType::kBrokerLogger:
