@@ -2,6 +2,7 @@
 #pragma once
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "base/share/share_state.h"
@@ -11,15 +12,20 @@ namespace moldau::ports {
 
 enum class DeadLetterCause : int8_t { kRejected, kDeliveryLimit };
 
-// One dead letter for each offset of a range.
-struct DeadLetters {
-  SharePartitionKey source;
-  Offset first;
-  Offset last;  // inclusive
+struct DeadLetter {
+  Offset offset;
   int16_t delivery_count = 0;
   DeadLetterCause cause = DeadLetterCause::kRejected;
-  std::string topic;         // errors.deadletterqueue.topic.name; not empty, and not validated yet
-  bool copy_record = false;  // errors.deadletterqueue.copy.record.enable
+};
+
+struct DeadLetters {
+  Offset first() const { return each.front().offset; }
+  Offset last() const { return each.back().offset; }
+
+  SharePartitionKey source;
+  std::vector<DeadLetter> each;  // at least one, by ascending offset
+  std::string topic;             // errors.deadletterqueue.topic.name; not empty, and not validated yet
+  bool copy_record = false;      // errors.deadletterqueue.copy.record.enable
 };
 
 class DeadLettersPort {

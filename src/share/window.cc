@@ -448,10 +448,10 @@ bool Window::continues(const ShareState& stored) const {
 
 // ---- dead letters
 
-std::vector<Window::Undeliverable> Window::due_dead_letters(size_t max_ranges, int64_t max_records) const {
+std::vector<Window::Undeliverable> Window::due_dead_letters(int64_t max_records) const {
   std::vector<Undeliverable> due;
   for (const Range& range : ranges_) {
-    if (due.size() == max_ranges || max_records == 0) break;
+    if (max_records == 0) break;
     if (range.delivery.state != DeliveryState::kArchiving || range.delivery.storage != Storage::kStored)
       continue;
     const int64_t length = std::min(range.length(), max_records);
@@ -461,8 +461,8 @@ std::vector<Window::Undeliverable> Window::due_dead_letters(size_t max_ranges, i
   return due;
 }
 
-void Window::archive(Offset first, Offset end) {
-  update(std::array{OffsetSpan{first, end}}, [](Range& range, const OffsetSpan& /*span*/) {
+void Window::archive(const std::vector<Undeliverable>& records) {
+  update(records, [](Range& range, const Undeliverable& /*span*/) {
     if (range.delivery.state == DeliveryState::kArchiving) range.delivery.change_to(DeliveryState::kArchived);
   });
 }

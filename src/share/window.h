@@ -101,9 +101,9 @@ class Window {
     int16_t delivery_count = 0;
     bool rejected = false;  // otherwise it has reached the delivery limit
   };
-  std::vector<Undeliverable> due_dead_letters(size_t max_ranges, int64_t max_records) const;
-  // Finishes the archiving records of the range.
-  void archive(Offset first, Offset end);
+  std::vector<Undeliverable> due_dead_letters(int64_t max_records) const;
+  // Finishes the archiving records of these ascending ranges.
+  void archive(const std::vector<Undeliverable>& records);
 
   Offset start() const { return ranges_.empty() ? end_ : ranges_.front().first; }
   Offset end() const { return end_; }

@@ -106,9 +106,9 @@ class WindowScenario {
   }
 
   void send_dead_letters() {
-    for (const Window::Undeliverable& due : window_->due_dead_letters(2, 5)) {
+    for (const Window::Undeliverable& due : window_->due_dead_letters(5)) {
       for (Offset offset = due.first; offset < due.end; ++offset) dead_letters_.insert(offset);
-      if (below(4) != 0) window_->archive(due.first, due.end);
+      if (below(4) != 0) window_->archive({{due.first, due.end}});
     }
   }
 

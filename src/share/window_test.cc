@@ -154,12 +154,12 @@ TEST_F(WindowTest, DeadLetterOutlastsTheDeletionOfItsRecord) {
   rules_.dead_letters = true;
   fetch(kAnn, 1, true);
   ack(kAnn, 0, 0, {Type::kReject});
-  EXPECT_TRUE(window_->due_dead_letters(9, 9).empty());
+  EXPECT_TRUE(window_->due_dead_letters(9).empty());
   window_->skip(Offset(0), Offset(20));
   load(store());
-  ASSERT_EQ(window_->due_dead_letters(9, 9).size(), 1U);
-  EXPECT_TRUE(window_->due_dead_letters(9, 9).front().rejected);
-  window_->archive(Offset(0), Offset(1));
+  ASSERT_EQ(window_->due_dead_letters(9).size(), 1U);
+  EXPECT_TRUE(window_->due_dead_letters(9).front().rejected);
+  window_->archive({{Offset(0), Offset(1)}});
   EXPECT_EQ(store().start_offset, Offset(20));
 }
 

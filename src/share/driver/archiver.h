@@ -21,13 +21,17 @@ class Archiver {
   bool is_stuck() const { return stuck_; }
 
  private:
-  void on_sent(const Window::Undeliverable& records, const Status& status);
+  using Due = std::vector<Window::Undeliverable>;
+  static constexpr int64_t kMaxRecords = 500;  // of one attempt
+
+  void on_sent(const Due& records, const Status& status);
 
   ShareHost& host_;
   const SharePartitionKey& key_;
   Window& window_;
   std::function<void()> wake_;
-  size_t in_flight_ = 0;
+  bool in_flight_ = false;
+  int64_t max_records_ = kMaxRecords;
   std::optional<Instant> failing_since_;
   bool stuck_ = false;
   RetryPause pause_;

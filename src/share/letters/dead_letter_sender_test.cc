@@ -29,12 +29,11 @@ class DeadLetterSenderTest : public ::testing::Test {
     images_.image = cluster_.config(ConfigType::kTopic, "dlq.jobs", "max.message.bytes", "1000").take();
   }
 
-  void send(int64_t first, int64_t last, const std::string& topic = "dlq.jobs") {
-    const ports::DeadLetters letters{.source = {"workers", {api::testing::topic_id(1), PartitionId(0)}},
-                                     .first = Offset(first),
-                                     .last = Offset(last),
-                                     .topic = topic,
-                                     .copy_record = true};
+  void send(int64_t first, int64_t last, const std::string& topic = "dlq.jobs", int64_t step = 1) {
+    ports::DeadLetters letters{.source = {"workers", {api::testing::topic_id(1), PartitionId(0)}},
+                               .topic = topic,
+                               .copy_record = true};
+    for (int64_t offset = first; offset <= last; offset += step) letters.each.push_back({Offset(offset)});
     runtime_.run_on(0, [&] {
       sender_.send(*runtime_.lanes().front(), letters,
                    [this](Status status) { results_.push_back(std::move(status)); });
@@ -153,6 +152,13 @@ TEST_F(DeadLetterSenderTest, ClosingAbandonsAttempts) {
   runtime_.run_on(0, [&] { sender_.close(); });
   read(batch_of({{0, "a"}}));
   EXPECT_TRUE(partitions_.appends.empty() && results_.empty());
+}
+
+TEST_F(DeadLetterSenderTest, ScatteredLettersShareOneRead) {
+  send(0, 2, "dlq.jobs", 2);
+  read(batch_of({{0, "a"}, {1, "b"}, {2, "c"}}));
+  EXPECT_EQ(append(), (Letters{"0=a", "2=c"}));
+  EXPECT_TRUE(results_.at(0));
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ void LetterAttempt::start(ports::DeadLettersPort::Done done) {
 }
 
 void LetterAttempt::next_batch() {
-  if (letters_.first > letters_.last) return finish({});
+  if (letters_.each.empty()) return finish({});
   const ClusterImage& image = host_.parts.images.current(host_.lane);
   const TopicImage* source = image.topic(letters_.source.partition.topic_id);
   if (!source) return fail_read(ErrorCode::kUnknownTopicId);
@@ -47,8 +47,8 @@ void LetterAttempt::next_batch() {
   options_.source_topic = source->name;
   options_.timestamp = host_.lane.clock().wall_ms();
   options_.max_bytes = destination_.max_batch_bytes;
-  if (!letters_.copy_record) return build(letters_.last, {});
-  if (std::exchange(omit_next_copy_, false)) return build(letters_.first, {});
+  if (!letters_.copy_record) return build(letters_.last(), {});
+  if (std::exchange(omit_next_copy_, false)) return build(letters_.first(), {});
   read_source();
 }
 
@@ -65,10 +65,11 @@ void LetterAttempt::read_source() {
     ports::FetchCursor cursor;
     std::unique_ptr<ports::FetchSubscription> subscription;
   };
-  const int64_t count = letters_.last.value - letters_.first.value + 1;
-  const auto max_bytes = static_cast<int32_t>(std::min(count * kReadBytesPerLetter, kMaxLetterReadBytes));
+  const int64_t count = letters_.last().value - letters_.first().value + 1;
+  const auto max_bytes =
+      static_cast<int32_t>(std::min(count, kMaxLetterReadBytes / kReadBytesPerLetter) * kReadBytesPerLetter);
   const auto read = std::make_shared<Read>();
-  read->cursor.part = {letters_.source.partition, letters_.first, max_bytes};
+  read->cursor.part = {letters_.source.partition, letters_.first(), max_bytes};
   read->subscription = host_.parts.partitions.subscribe(host_.lane);
   read->subscription->put(read->cursor);
   read->subscription->fetch(
@@ -81,9 +82,9 @@ void LetterAttempt::on_read(ports::FetchOutcome outcome) {
   if (outcome.error == ErrorCode::kOffsetOutOfRange) return skip_deleted_records();
   if (outcome.error != ErrorCode::kNone) return fail_read(outcome.error);
   // A new leader's high watermark may still be below records that its predecessor delivered.
-  if (outcome.remote_wait || (outcome.records.length == 0 && outcome.high_watermark <= letters_.last))
+  if (outcome.remote_wait || (outcome.records.length == 0 && outcome.high_watermark <= letters_.last()))
     return fail_read(ErrorCode::kOffsetNotAvailable);
-  build(letters_.last, std::move(outcome));
+  build(letters_.last(), std::move(outcome));
 }
 
 void LetterAttempt::skip_deleted_records() {
@@ -92,14 +93,14 @@ void LetterAttempt::skip_deleted_records() {
       lifetime_.guard([this](const std::vector<ports::OffsetAnswer>& results) {
         const ports::OffsetAnswer& start = results.front();
         if (start.error != ErrorCode::kNone) return fail_read(start.error);
-        const bool some_remain = letters_.first < start.offset && start.offset <= letters_.last;
-        build(some_remain ? Offset(start.offset.value - 1) : letters_.last, {});
+        const bool some_remain = letters_.first() < start.offset && start.offset <= letters_.last();
+        build(some_remain ? Offset(start.offset.value - 1) : letters_.last(), {});
       }));
 }
 
 void LetterAttempt::build(Offset last, ports::FetchOutcome source) {
   ports::DeadLetters range = letters_;
-  range.last = last;
+  std::erase_if(range.each, [last](const ports::DeadLetter& letter) { return letter.offset > last; });
   host_.parts.runtime.pool().call(
       host_.lane,
       [range = std::move(range), source = std::move(source), options = options_] {
@@ -116,7 +117,7 @@ void LetterAttempt::produce(const LetterBatch& batch) {
     if (status) {
       host_.counts.written += letters;
       if (letters_.copy_record) host_.counts.omitted_copies += letters - copies;
-      letters_.first = letters_.first + int64_t{letters};
+      letters_.each.erase(letters_.each.begin(), letters_.each.begin() + letters);
       return next_batch();
     }
     // The leader may have a lower limit than this broker, or its compression may enlarge the batch.
@@ -134,7 +135,7 @@ void LetterAttempt::produce(const LetterBatch& batch) {
 }
 
 void LetterAttempt::fail_read(ErrorCode error) {
-  finish(fail(error, fmt::format("reading source offset {} failed with {}", letters_.first.value,
+  finish(fail(error, fmt::format("reading source offset {} failed with {}", letters_.first().value,
                                  error_name(error))));
 }
 

@@ -1,4 +1,4 @@
-// LetterAttempt: one attempt to write the dead letters of a range. For each batch it finds the destination, reads the source
+// LetterAttempt: one attempt to write some dead letters of a partition. For each batch it finds the destination, reads the source
 // records if the group copies them, and produces. It holds one read and one batch at a time.
 // Owner: a data lane. Destroying it abandons the attempt.
 #pragma once

@@ -19,7 +19,8 @@ class LetterWriter {
       : letters_(letters), options_(options) {}
 
   bool empty() const { return builder_.empty(); }
-  bool finished() const { return full_ || next() > letters_.last; }
+  bool finished() const { return full_ || count() == letters_.each.size(); }
+  bool needs(Offset last) const { return next() <= last; }  // a record up to there
 
   void add_without_records(Offset last) {
     while (!finished() && next() <= last) add(nullptr);
@@ -30,18 +31,19 @@ class LetterWriter {
     return finished() ? Visit::kStop : Visit::kNext;
   }
   LetterBatch build() {
-    const int32_t count = builder_.record_count();
-    return {builder_.build(), count, copies_};
+    const int32_t letters = builder_.record_count();
+    return {builder_.build(), letters, copies_};
   }
 
  private:
-  Offset next() const { return letters_.first + int64_t{builder_.record_count()}; }
+  size_t count() const { return static_cast<size_t>(builder_.record_count()); }
+  Offset next() const { return letters_.each[count()].offset; }
 
   void add(const RecordView* record) {
     const std::string partition = std::to_string(letters_.source.partition.partition.value);
     const std::string offset = std::to_string(next().value);
-    const std::string deliveries = std::to_string(letters_.delivery_count);
-    const std::string_view cause = letters_.cause == ports::DeadLetterCause::kRejected
+    const std::string deliveries = std::to_string(letters_.each[count()].delivery_count);
+    const std::string_view cause = letters_.each[count()].cause == ports::DeadLetterCause::kRejected
                                        ? "Offset rejected by client."
                                        : "Offset delivery count exceeded the threshold.";
     const auto headers = std::to_array<HeaderView>({
@@ -75,9 +77,9 @@ class LetterWriter {
 
 Result<LetterBatch> build_letter_batch(const ports::DeadLetters& letters, Bytes source,
                                        const LetterBatchOptions& options) {
-  ASSERT(letters.first <= letters.last, "a batch has at least one dead letter");
+  ASSERT(!letters.each.empty(), "a batch has at least one dead letter");
   LetterWriter writer(letters, options);
-  if (source.empty()) writer.add_without_records(letters.last);
+  if (source.empty()) writer.add_without_records(letters.last());
   RecordReader reader(RecordLimits::stored());
   const auto copy = [&](const RecordView& record) { return writer.add_through(record); };
   for (BatchWalk walk(source); !writer.finished();) {
@@ -85,12 +87,12 @@ Result<LetterBatch> build_letter_batch(const ports::DeadLetters& letters, Bytes 
     if (!batch.whole()) break;
     const bool is_marker = batch.what == BatchFound::kBatch && batch.header().is_control();
     // With a valid checksum no repair will make a malformed record readable, so its letter gets only headers.
-    if (!is_marker) (void)reader.for_each_stored(batch.bytes, copy);
+    if (!is_marker && writer.needs(batch.last_offset())) (void)reader.for_each_stored(batch.bytes, copy);
     writer.add_without_records(batch.last_offset());
   }
   if (writer.empty())
     return fail(ErrorCode::kCorruptMessage,
-                fmt::format("the batch at offset {} is damaged", letters.first.value));
+                fmt::format("the batch at offset {} is damaged", letters.first().value));
   return writer.build();
 }
 

@@ -17,7 +17,7 @@ struct LetterBatchOptions {
 
 struct LetterBatch {
   std::string bytes;
-  int32_t letters = 0;  // at least one, for consecutive offsets from the first
+  int32_t letters = 0;  // at least one, from the first on
   int32_t copies = 0;   // letters with their record's key and value
 };
 

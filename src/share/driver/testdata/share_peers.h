@@ -48,7 +48,7 @@ class SharePeers final : public ports::ImagesPort,
   void send(io::Lane& from, ports::DeadLetters sent, Done done) override {
     if (!has_dead_letter_topic)
       return respond(from, std::move(done), fail(ErrorCode::kUnknownTopicOrPartition, "no topic"));
-    for (Offset offset = sent.first; offset <= sent.last; ++offset) letters.push_back(offset.value);
+    for (const ports::DeadLetter& letter : sent.each) letters.push_back(letter.offset.value);
     respond(from, std::move(done), Status());
   }
 
