@@ -83,7 +83,9 @@ TEST_F(DeadLetterSenderTest, CopiesWhatExistsAndFits) {
       batch_of({{0, "x"}, {1, "a"}, {3, std::string(900, 'b')}, {4, std::string(600, 'c')}, {5, "y"}});
   send(1, 4);
   read(batch);
-  EXPECT_EQ(append(), (Letters{"1=a", "2=null", "3=null"}));
+  EXPECT_EQ(append(), (Letters{"1=a", "2=null"}));
+  read(batch);
+  EXPECT_EQ(append(), (Letters{"3=b"}));  // compressed
   read(batch);
   EXPECT_TRUE(results_.empty());
   EXPECT_EQ(append(), (Letters{"4=c"}));
@@ -159,6 +161,12 @@ TEST_F(DeadLetterSenderTest, ScatteredLettersShareOneRead) {
   read(batch_of({{0, "a"}, {1, "b"}, {2, "c"}}));
   EXPECT_EQ(append(), (Letters{"0=a", "2=c"}));
   EXPECT_TRUE(results_.at(0));
+}
+
+TEST_F(DeadLetterSenderTest, ARecordThatIsTooLargeEvenCompressedGetsOnlyHeaders) {
+  send(0, 1);
+  read(batch_of({{0, std::string(1 << 20, 'a')}, {1, "b"}}));
+  EXPECT_EQ(append(), (Letters{"0=null", "1=b"}));
 }
 
 }  // namespace

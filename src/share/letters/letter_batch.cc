@@ -18,7 +18,8 @@ class LetterWriter {
   LetterWriter(const ports::DeadLetters& letters, const LetterBatchOptions& options)
       : letters_(letters), options_(options) {}
 
-  bool empty() const { return builder_.empty(); }
+  bool empty() const { return builder_.empty() && packed_.empty(); }
+  void set_source_codec(Codec codec) { source_codec_ = codec; }
   bool finished() const { return full_ || count() == letters_.each.size(); }
   bool needs(Offset last) const { return next() <= last; }  // a record up to there
 
@@ -31,6 +32,7 @@ class LetterWriter {
     return finished() ? Visit::kStop : Visit::kNext;
   }
   LetterBatch build() {
+    if (!packed_.empty()) return {std::move(packed_), 1, 1};
     const int32_t letters = builder_.record_count();
     return {builder_.build(), letters, copies_};
   }
@@ -57,7 +59,17 @@ class LetterWriter {
     const auto size_at = [&](int32_t index) {
       return record_size(index, 0, record ? record->key_size : -1, record ? record->value_size : -1, headers);
     };
-    if (kBatchHeaderSize + size_at(0) > options_.max_bytes) record = nullptr;
+    const bool is_too_large = kBatchHeaderSize + size_at(0) > options_.max_bytes;
+    if (is_too_large && record &&
+        source_codec_ != Codec::kNone) {  // it may fit alone, as it did into the queue
+      full_ = true;
+      if (!empty()) return;
+      BatchBuilder packed({.codec = source_codec_});
+      packed.add(options_.timestamp, record->key, record->value, headers);
+      if (std::string bytes = packed.build(); bytes.size() <= options_.max_bytes) packed_ = std::move(bytes);
+      if (!packed_.empty()) return;
+    }
+    if (is_too_large) record = nullptr;
     full_ = !empty() && builder_.size() + size_at(builder_.record_count()) >
                             std::min(options_.max_bytes, options_.target_bytes);
     if (full_) return;
@@ -69,6 +81,8 @@ class LetterWriter {
   const ports::DeadLetters& letters_;
   const LetterBatchOptions& options_;
   BatchBuilder builder_{BatchOptions{}};
+  Codec source_codec_ = Codec::kNone;
+  std::string packed_;  // a batch of one compressed letter
   int32_t copies_ = 0;
   bool full_ = false;
 };
@@ -85,6 +99,7 @@ Result<LetterBatch> build_letter_batch(const ports::DeadLetters& letters, Bytes 
   for (BatchWalk walk(source); !writer.finished();) {
     const NextBatch batch = walk.next();
     if (!batch.whole()) break;
+    writer.set_source_codec(batch.what == BatchFound::kBatch ? batch.header().codec() : Codec::kGzip);
     const bool is_marker = batch.what == BatchFound::kBatch && batch.header().is_control();
     // With a valid checksum no repair will make a malformed record readable, so its letter gets only headers.
     if (!is_marker && writer.needs(batch.last_offset())) (void)reader.for_each_stored(batch.bytes, copy);

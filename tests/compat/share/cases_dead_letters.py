@@ -1,4 +1,6 @@
 """Dead letters (docs/operate/queues.md#dead-letters)."""
+import random
+
 from compat.share.queues import Queue
 from harness import rdkafka
 from harness.admin_port import metrics
@@ -36,7 +38,7 @@ def health(queue):
 def dead_letters_are_split_and_omit_only_oversized_copies(context):
     queue = Queue(context, COPIES, partitions=4)
     create(queue.cluster, "dlq.jobs", [1], 2, OPT_IN | {"max.message.bytes": "2000"})
-    values = [b"x" * 1900, *(b"%03d" % n * 100 for n in range(40))]
+    values = [random.Random(1).randbytes(1900), *(b"%03d" % n * 100 for n in range(40))]
     reject(queue, *values, partition=3, gzip=True)
     assert letters(queue, len(values), partition=1) == dict(enumerate(values)) | {0: None}
     assert metrics(queue.leader)["moldau_dead_letter_copies_omitted_total"] == 1
