@@ -62,9 +62,11 @@ void ShareLane::poll_logs() {
   std::vector<TopicPartition> changed;
   watch_->take_changed(changed);
   for (const TopicPartition& id : changed) {
-    const auto [first, end] = by_log_.equal_range(id);
-    if (first != end) watch_log(id);
-    for (auto at = first; at != end; ++at) on_change(*at->second);
+    if (by_log_.contains(id)) watch_log(id);
+    for (auto at = attentive_.lower_bound({id, {}}); at != attentive_.end() && at->first.first == id;) {
+      on_change(*at->second);
+      at = at->second->subscriptions.empty() ? attentive_.erase(at) : std::next(at);
+    }
   }
   watch_->wait(1, lifetime_.guard([this] { poll_logs(); }));
 }
@@ -215,6 +217,7 @@ void ShareLane::subscribe(PendingFetch& fetch, Member& member, const TopicPartit
   Subscription& subscription = member.subscriptions[id];
   subscription = {.turn = member.turn, .member = &member, .partition = partition};
   partition->subscriptions.push_back(&subscription);
+  attentive_[{id, name}] = partition.get();
   partition->verify();
   fetch.note_busy_partition();
 }
@@ -278,6 +281,7 @@ void ShareLane::remove(Hosted& partition) {
   Group* group = std::exchange(partition.group, nullptr);
   if (!group) return;
   const SharePartitionKey key = partition.key();
+  attentive_.erase({key.partition, key.group});
   const auto [first, end] = by_log_.equal_range(key.partition);
   by_log_.erase(std::find_if(first, end, [&](const auto& entry) { return entry.second == &partition; }));
   if (!by_log_.contains(key.partition)) {

@@ -97,6 +97,8 @@ class ShareLane final : private SharePartition::Listener {
   std::shared_ptr<FetchWatch> watch_;
   std::map<std::string, Group, std::less<>> groups_;
   absl::btree_multimap<TopicPartition, Hosted*> by_log_;
+  // Those that hear of each change of their log, by its id and their group. The others catch up at a fetch, a scrape or the sweep.
+  absl::btree_map<std::pair<TopicPartition, std::string>, Hosted*> attentive_;
   std::set<TopicPartition> unwatched_;  // their logs were offline
   std::vector<std::shared_ptr<Hosted>> scheduled_;
   uint64_t last_turn_ = 0;

@@ -368,5 +368,16 @@ TEST_P(SharesTest, AgeRisesWithoutMembersUntilTheGroupIsDeleted) {
   EXPECT_TRUE(sample().empty());
 }
 
+TEST_P(SharesTest, AnAppendVisitsNoWindowWithoutMembers) {
+  EXPECT_EQ(fetch("a"), "");
+  leave("a");
+  bench_.produce("t");
+  bench_.world().run_for(100ms);
+  const int before = peers_.image_reads;
+  bench_.produce_many("t", 10);
+  EXPECT_EQ(peers_.image_reads, before);
+  EXPECT_EQ(fetch("b"), "0-10/1");
+}
+
 }  // namespace
 }  // namespace moldau::delivery

@@ -20,7 +20,7 @@ class SharePeers final : public ports::ImagesPort,
 
   explicit SharePeers(sim::SimWorld& world) : world_(world) {}
 
-  const ClusterImage& current(const io::Lane& /*lane*/) const override { return *image; }
+  const ClusterImage& current(const io::Lane& /*lane*/) const override { return ++image_reads, *image; }
 
   void read(io::Lane& from, SharePartitionKey key, LeaderEpoch /*epoch*/, StateDone done) override {
     read_summary(from, std::move(key), std::move(done));
@@ -56,6 +56,7 @@ class SharePeers final : public ports::ImagesPort,
   std::map<TopicPartition, ModelCoordinator> states;
   ErrorCode state_error = ErrorCode::kNone;
   int writes = 0;
+  mutable int image_reads = 0;  // each visit of a window has one
   bool has_dead_letter_topic = false;
   std::vector<int64_t> letters;
 
