@@ -8,6 +8,7 @@
 #include "ports/dead_letters.h"
 #include "ports/images.h"
 #include "ports/share_state.h"
+#include "share/driver/batch_slicer.h"
 #include "share/driver/settings.h"
 
 namespace moldau {
@@ -30,6 +31,7 @@ struct ShareHost {
   RecordCounts counts = {};
   int64_t state_failures = 0;
   int timestamp_reads = 0;  // in progress
+  BatchSlicer slicer = {};
 
   Instant now() const { return lane.clock().now(); }
   const ClusterImage& image() const { return images.current(lane); }

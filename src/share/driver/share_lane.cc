@@ -293,6 +293,7 @@ void ShareLane::remove(Hosted& partition) {
 }
 
 void ShareLane::sweep() {
+  host_.slicer.clear();
   std::vector<ports::ShareMember> absent;
   for (auto& [name, group] : groups_) {
     for (auto& [id, member] : group.members) {

@@ -140,9 +140,16 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
       *std::ranges::upper_bound(batches, fetched.acquired.front().first, {}, &LogBatch::end);
   const LogBatch& last = *std::ranges::upper_bound(batches, fetched.acquired.back().last, {}, &LogBatch::end);
   const int64_t length = last.position + last.size - first.position;
-  if (!read.records.file)
-    fetched.copy = read.copy.slice(static_cast<size_t>(first.position), static_cast<size_t>(length));
-  fetched.records = {std::move(read.records.file), read.records.position + first.position, length};
+  if (const std::string sliced =
+          host_.slicer.slice(key_.partition, read, {&first, &last + 1}, fetched.acquired);
+      !sliced.empty()) {
+    fetched.copy = Buffer::copy_of(as_bytes(sliced));
+    fetched.records.length = std::ssize(sliced);
+  } else {
+    if (!read.records.file)
+      fetched.copy = read.copy.slice(static_cast<size_t>(first.position), static_cast<size_t>(length));
+    fetched.records = {std::move(read.records.file), read.records.position + first.position, length};
+  }
   if (settings_->rules.is_last_attempt(fetched.acquired.front().delivery_count - 1)) fetch.want_no_more();
   fetch.add_records(std::move(fetched));
 }

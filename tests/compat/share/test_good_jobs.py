@@ -1,7 +1,8 @@
 """A queue drops no good job, and its costs grow with the job (docs/operate/queues.md)."""
 import pytest
 from compat.share.queues import Queue
-from harness.share_consumer import CLOSE, partitions_of
+from harness.commands import moldau
+from harness.share_consumer import CLOSE, RECORD_LIMIT, partitions_of
 from harness.waiting import wait_until
 
 
@@ -19,3 +20,14 @@ def test_a_last_attempt_is_alone_in_its_response(context):
         return sizes
     assert len(sizes_of_responses(queue.member("first"))) <= 4
     assert sizes_of_responses(queue.member("last")) == [1] * 8
+
+
+def test_a_fetch_of_one_job_gets_only_that_of_a_large_batch(context):
+    queue = Queue(context)
+    jobs = [b"%0200d" % number for number in range(400)]
+    queue.add(*jobs)
+    member = queue.member()
+    for job in jobs[:3]:
+        [partition] = partitions_of(member.receive(max_records=1, **RECORD_LIMIT))
+        assert job in partition["records"] and len(partition["records"]) < 300
+    assert moldau(queue.leader, "consume", "jobs", "--share-group", "workers", "-n", "2").stdout.encode().split() == jobs[3:5]
