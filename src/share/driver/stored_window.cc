@@ -19,6 +19,14 @@ Offset end_of_state(const ShareState& state) {
   return end;
 }
 
+int32_t finished_records(const ShareState& state) {
+  int64_t finished = 0;
+  for (const StateBatch& batch : state.batches)
+    if (batch.state == DeliveryState::kAcknowledged || batch.state == DeliveryState::kArchived)
+      finished += std::min<int64_t>(batch.last - batch.first, INT32_MAX) + 1;
+  return static_cast<int32_t>(std::min<int64_t>(finished, INT32_MAX));
+}
+
 Offset first_offset_after_epoch(const Log& log, LeaderEpoch epoch) {
   const auto entries = log.leader_epochs().entries();
   const auto next = std::ranges::upper_bound(entries, epoch, {}, &EpochEntry::epoch);
@@ -34,18 +42,22 @@ bool has_only_moldau_brokers(const ClusterImage& image) {
 }
 
 // The offset from which `stored` describes records that the log has lost. Former leaders cannot have delivered records of `epoch`.
-// Earlier epochs prove nothing: a Kafka leader does not report a new epoch while it stays the leader.
+// Earlier epochs prove something only among Moldau brokers: a Kafka leader does not report a new epoch while it stays the leader.
 std::optional<Offset> first_lost_offset(const ShareState& inherited, const ShareState& stored, const Log& log,
                                         LeaderEpoch epoch, const ClusterImage& image) {
   if (inherited.leader_epoch < LeaderEpoch(0) || inherited.leader_epoch >= epoch ||
       inherited.state_epoch != stored.state_epoch)
     return std::nullopt;
   const Offset end = end_of_state(stored), own_start = first_offset_after_epoch(log, epoch - 1);
+  const Offset epoch_end = first_offset_after_epoch(log, inherited.leader_epoch);
+  const bool is_current = inherited.start_offset == stored.start_offset &&
+                          inherited.delivery_complete_count == finished_records(stored);
+  if (end > epoch_end && is_current && has_only_moldau_brokers(image)) return epoch_end;
   if (end <= own_start) return std::nullopt;
   // The summary may be stale, and a Kafka coordinator reports leader epoch 0 after any reset.
   if (inherited.start_offset == stored.start_offset &&
       (inherited.leader_epoch > LeaderEpoch(0) || has_only_moldau_brokers(image)))
-    return first_offset_after_epoch(log, inherited.leader_epoch);
+    return epoch_end;
   return end > log.log_end() ? std::optional(own_start) : std::nullopt;
 }
 
@@ -131,14 +143,8 @@ void StoredWindow::rewind(ShareState state, Offset end) {
   state.leader_epoch = epoch_;
   state.start_offset = std::min(state.start_offset, end);
   std::erase_if(state.batches, [end](const StateBatch& batch) { return batch.first >= end; });
-  int64_t finished = 0;
-  for (StateBatch& batch : state.batches) {
-    batch.last = std::min(batch.last, end - int64_t{1});
-    if (batch.state == DeliveryState::kAcknowledged || batch.state == DeliveryState::kArchived)
-      finished += batch.last - batch.first + 1;
-  }
-  state.delivery_complete_count =
-      static_cast<int32_t>(std::min<int64_t>(finished, std::numeric_limits<int32_t>::max()));
+  for (StateBatch& batch : state.batches) batch.last = std::min(batch.last, end - int64_t{1});
+  state.delivery_complete_count = finished_records(state);
   const auto restore = [this, state](const Status& initialized) {
     if (!initialized) return on_failure(initialized.error());
     rewound_ = true;

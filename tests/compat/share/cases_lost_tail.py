@@ -19,12 +19,12 @@ def share_groups_receive_new_records_at_lost_offsets(context):
     create(cluster, "jobs", [2, 3], configs={"min.insync.replicas": "1"})
     topic_id = topic_metadata(stable, "jobs")["topic_id"]
     append(leader, "jobs", batch([b"kept"] * 2))
-    for group in ("early", "late", "holes"):
+    for group in ("early", "late", "holes", "restart"):
         create_share_group([stable, leader, stale], group, "jobs")
     reset(stable, "reset", "jobs", {0: 2})
     stale.stop()
     append(leader, "jobs", batch([b"lost"] * 2))
-    for group, first in {"early": 0, "late": 0, "holes": 1, "reset": 2}.items():
+    for group, first in {"early": 0, "late": 0, "holes": 1, "reset": 2, "restart": 0}.items():
         member = ShareConsumer(leader, group, topic_id)
         assert 3 in member.take()
         member.confirm((first, 3, ACCEPT))
@@ -38,6 +38,9 @@ def share_groups_receive_new_records_at_lost_offsets(context):
     append(stale, "jobs", batch([b"new"] * 2))
     assert [received(group) for group in ("late", "holes", "reset")] == [[2, 3, 4], [0, 2, 3, 4], [2, 3, 4]]
     assert offsets(stable, "holes") == {("jobs", 0): (0, 4)}
+    stale.stop()
+    stale.start()
+    assert received("restart") == [2, 3, 4]
 
 
 @case()
