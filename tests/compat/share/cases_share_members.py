@@ -50,8 +50,12 @@ def share_offsets_are_reset_reported_and_deleted(context):
 def share_groups_follow_their_topics(context):
     node, topic_id = node_with_jobs(context)
     # An earlier group with this id has left its state behind.
-    assert call_state(node, "InitializeShareGroupState", "g", topic_id, state_epoch=1000, start_offset=4)["error_code"] == 0
+    assert call_state(node, "InitializeShareGroupState", "g", topic_id, state_epoch=1000, start_offset=-1)["error_code"] == 0
     assert share.join(node, "g", "jobs", 1) > 1000
+    # A position is kept, because the group may only have lost its own records.
+    assert call_state(node, "InitializeShareGroupState", "kept", topic_id, state_epoch=1000, start_offset=0)["error_code"] == 0
+    share.join(node, "kept", "jobs", 1)
+    assert share.offsets(node, "kept")[FIRST][0] == 0
     node.call("CreatePartitions", 3, grow("jobs", 2))
     append(node, "jobs", batch([b"early"], -1), 1)
     share.join(node, "g", "jobs", 2)

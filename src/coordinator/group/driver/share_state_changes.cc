@@ -12,6 +12,22 @@ constexpr size_t kMaxQueuedShareChanges = 32;  // for one group
 constexpr Duration kMaxShareChangeWait = std::chrono::seconds(30);
 constexpr Duration kShareChangeTimeout = std::chrono::seconds(60);
 
+ports::ShareStatePort::Done without_state(ports::ShareStatePort::StateDone done) {
+  return [done = std::move(done)](const Status& status) mutable {
+    done(status ? Result<ShareState>() : std::unexpected(status.error()));
+  };
+}
+
+// __consumer_offsets may have lost the record of an earlier initialization. A new one would skip the waiting jobs.
+void initialize_unless_started(ports::ShareStatePort& port, io::Lane& lane, const SharePartitionKey& key,
+                               const ShareState& initial, ports::ShareStatePort::StateDone done) {
+  port.read_summary(
+      lane, key, [&port, &lane, key, initial, done = std::move(done)](Result<ShareState> found) mutable {
+        if (!found || found->start_offset >= Offset(0)) return done(std::move(found));
+        port.initialize(lane, key, initial.state_epoch, initial.start_offset, without_state(std::move(done)));
+      });
+}
+
 }  // namespace
 
 void ShareStateChanges::submit(ShardOperation& operation, const std::string& group, Begin begin,
@@ -82,9 +98,11 @@ void ShareStateChanges::send(Queue queue) {
   for (const TopicPartition& id : job.change.partitions) targets.push_back({queue->first, id});
   const auto call = [this, &change = job.change](size_t i, SharePartitionKey key,
                                                  ports::ShareStatePort::StateDone done) {
-    auto changed = [done = std::move(done)](const Status& status) mutable {
-      done(status ? Result<ShareState>() : std::unexpected(status.error()));
-    };
+    if (change.kind == share_group::StateChange::Kind::kInitialize)
+      return initialize_unless_started(
+          p_.port, p_.lane, key, {.state_epoch = change.state_epoch, .start_offset = change.start_offsets[i]},
+          std::move(done));
+    auto changed = without_state(std::move(done));
     if (change.kind == share_group::StateChange::Kind::kDelete)
       p_.port.remove(p_.lane, std::move(key), std::move(changed));
     else
@@ -96,6 +114,8 @@ void ShareStateChanges::send(Queue queue) {
         for (size_t i = 0; i < results.size(); ++i)
           if (results[i].error != ErrorCode::kNone)
             job.result.failed.emplace(job.change.partitions[i], results[i].error);
+        for (const auto& kept : results)
+          job.result.fencing_epoch = std::max(job.result.fencing_epoch, kept.state_epoch);
         read_fencing_epochs(queue);
       });
 }

@@ -33,7 +33,7 @@ struct PlannedChange {
 
 struct ChangeResult {
   std::map<TopicPartition, ErrorCode> failed;
-  int32_t fencing_epoch = 0;  // the highest state epoch of the partitions with FENCED_STATE_EPOCH
+  int32_t fencing_epoch = 0;  // the highest state epoch that the partitions had before
 
   // The error of the topic's first failed partition, or NONE.
   ErrorCode error_of(const Uuid& topic) const;

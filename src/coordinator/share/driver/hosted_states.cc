@@ -28,6 +28,12 @@ void HostedStates::execute(ShardOperation& operation, ShareStateAction action, c
     if (error == ErrorCode::kFencedLeaderEpoch || error == ErrorCode::kFencedStateEpoch) ++counts_.fenced;
     return operation.respond<ShareState>(std::move(reply), std::unexpected(std::move(plan).error()));
   }
+  // If a power loss took an initialization, no leader could read the state again. If it took the first position or a deletion, the
+  // group would skip jobs. A retry plans no such change, so it waits until the first attempt is durable.
+  const auto stored = shard_.entries().find(key);
+  if (action == ShareStateAction::kInitialize || (action == ShareStateAction::kDelete && plan->record) ||
+      (action == ShareStateAction::kWrite && stored->second.state.start_offset < Offset(0)))
+    unsynced_[key] = ++sync_requests_;
   if (plan->record) {
     const ErrorCode error = store(operation, {std::move(*plan->record)});
     if (error != ErrorCode::kNone)
@@ -35,12 +41,17 @@ void HostedStates::execute(ShardOperation& operation, ShareStateAction action, c
     ++counts_.writes;
     after_change(operation);
   }
-  if (action != ShareStateAction::kInitialize)
+  if (!unsynced_.contains(key))
     return operation.respond<ShareState>(std::move(reply), std::move(plan->result));
-  // The group stores "initialized" next. If only that survived a power loss, no leader could read the state again.
-  operation.when_durable([reply = std::move(reply)](ErrorCode error) mutable {
+  operation.when_durable([this, key, number = unsynced_[key], schedule = operation.scheduler(),
+                          reply = std::move(reply),
+                          result = std::move(plan->result)](ErrorCode error) mutable {
     if (error != ErrorCode::kNone) return reply(fail(error));
-    reply(ShareState{});
+    schedule([this, key, number](ShardOperation& /*later*/) {
+      if (const auto at = unsynced_.find(key); at != unsynced_.end() && at->second == number)
+        unsynced_.erase(at);
+    });
+    reply(std::move(result));
   });
 }
 

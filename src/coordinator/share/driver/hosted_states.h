@@ -58,8 +58,10 @@ class HostedStates final : public Shard {
   StateShard shard_;
   std::shared_ptr<const ClusterImage> image_;
   std::optional<Instant> removal_at_, cold_at_, prune_at_;
-  Offset cold_before_{0};            // the log end offset when cold_at_ was set
-  std::optional<Offset> log_start_;  // empty until a record is replayed
+  Offset cold_before_{0};                           // the log end offset when cold_at_ was set
+  std::optional<Offset> log_start_;                 // empty until a record is replayed
+  std::map<SharePartitionKey, uint64_t> unsynced_;  // with the number of their latest request
+  uint64_t sync_requests_ = 0;
   bool pruning_ = false;
   int64_t counted_partitions_ = 0;  // this shard's part of counts_.partitions
 };
