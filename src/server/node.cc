@@ -401,6 +401,7 @@ void Node::Core::serve_controllers() {
   if (broker_) {
     services_->is_cut_off = &broker_->is_cut_off();
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
+    storage_service_->report_queues([this] { return broker_->shares().stalled_queues(); });
     storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });
   }
   if (TierSide* tier = broker_ ? broker_->tier() : nullptr)

@@ -53,7 +53,8 @@ void PendingFetch::add_records(ports::ShareFetched fetched) {
 
 void PendingFetch::add_error(const TopicPartition& id, Error error) {
   // Share consumers fetch again at once, and these errors can last.
-  if (error.code != ErrorCode::kKafkaStorageError && error.code != ErrorCode::kReplicaNotAvailable)
+  if (error.code != ErrorCode::kKafkaStorageError && error.code != ErrorCode::kReplicaNotAvailable &&
+      error.code != ErrorCode::kUnknownServerError)
     has_urgent_error_ = true;
   errors_[id] = std::move(error);
 }

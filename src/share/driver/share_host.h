@@ -27,6 +27,8 @@ struct ShareHost {
   ports::DeadLettersPort& dead_letters;
   // Reports why a share partition's dead letters are stuck. Empty: they no longer are.
   std::function<void(const SharePartitionKey&, std::string)> report_stuck;
+  // Likewise after each failed request for its state, and at the next success.
+  std::function<void(const SharePartitionKey&, std::string)> report_state;
 
   RecordCounts counts = {};
   int64_t state_failures = 0;

@@ -30,11 +30,13 @@ struct Shares::PerLane {
 Shares::Shares(const Parts& parts) : parts_(parts), settings_(parts.given) {
   for (size_t i = 0; i < parts.partitions.lanes(); ++i) {
     PartitionLane& lane = parts.partitions.lane(i);
-    lanes_.push_back(std::make_unique<PerLane>(
-        *this, ShareHost{lane.lane(), parts.runtime.logger(), lane, parts.images, settings_, parts.state,
-                         parts.dead_letters, [this](const SharePartitionKey& key, std::string text) {
-                           report_stuck(key, std::move(text));
-                         }}));
+    lanes_.push_back(
+        std::make_unique<PerLane>(*this, ShareHost{lane.lane(), parts.runtime.logger(), lane, parts.images,
+                                                   settings_, parts.state, parts.dead_letters,
+                                                   [this](const SharePartitionKey& key, std::string text) {
+                                                     report_stuck(key, std::move(text));
+                                                   },
+                                                   std::bind_front(&Shares::report_state, this)}));
   }
 }
 
@@ -147,6 +149,17 @@ void Shares::report_stuck(const SharePartitionKey& key, std::string text) {
     else
       stuck_[key] = std::move(text);
   });
+}
+
+void Shares::report_state(const SharePartitionKey& key, std::string text) {
+  parts_.runtime.control_lane().post([this, key, text = std::move(text)] {
+    if (stalled_.note(key, text, parts_.runtime.clock().now()))
+      parts_.runtime.logger().limited(io::Level::kWarn, "broker", text);
+  });
+}
+
+std::vector<std::string> Shares::stalled_queues() const {
+  return stalled_.messages(parts_.runtime.clock().now());
 }
 
 std::vector<std::string> Shares::stuck_dead_letters() const {

@@ -11,6 +11,7 @@
 #include "ports/shares.h"
 #include "share/driver/settings.h"
 #include "share/driver/share_sample.h"
+#include "share/driver/stalled_queues.h"
 
 namespace moldau {
 class Partitions;
@@ -48,6 +49,7 @@ class Shares final : public ports::SharesPort {
   // ---- on the control lane
   // A message for each of the first few share partitions whose dead letters cannot be written.
   std::vector<std::string> stuck_dead_letters() const;
+  std::vector<std::string> stalled_queues() const;  // likewise, if their state is unavailable
   void add_metrics(metrics::Registry& registry);
   // Takes effect on each lane before any task that the caller posts later.
   void close();
@@ -59,11 +61,13 @@ class Shares final : public ports::SharesPort {
   void check_deadline(PerLane& origin, uint64_t number);
   void cancel(const std::shared_ptr<PendingFetch>& fetch);
   void report_stuck(const SharePartitionKey& key, std::string text);
+  void report_state(const SharePartitionKey& key, std::string text);
 
   const Parts parts_;
   const SettingsSource settings_;
   std::vector<std::unique_ptr<PerLane>> lanes_;
   std::map<SharePartitionKey, std::string> stuck_;
+  StalledQueues stalled_;
 };
 
 }  // namespace moldau::delivery

@@ -197,7 +197,10 @@ void StoredWindow::write() {
 
 void StoredWindow::on_success() {
   const bool has_read = std::exchange(request_, Request::kNone) == Request::kRead;
-  if (!has_read || !window_->has_changes()) pause_.reset();
+  if (!has_read || !window_->has_changes()) {
+    pause_.reset();
+    if (!std::exchange(has_succeeded_, true)) host_.report_state(key_, {});
+  }
   wake_();
 }
 
@@ -207,13 +210,19 @@ void StoredWindow::on_failure(const Error& error) {
     case ErrorCode::kFencedLeaderEpoch:
     case ErrorCode::kFencedStateEpoch:
     case ErrorCode::kGroupIdNotFound:
-    case ErrorCode::kUnknownTopicOrPartition:
-    case ErrorCode::kInvalidRequest:
-      return close(error);  // the last: the state is deleted or not initialized
+    case ErrorCode::kUnknownTopicOrPartition: return close(error);
+    case ErrorCode::kInvalidRequest:  // the state is deleted, lost or not initialized
+      host_.report_state(key_, host_.describe(key_) +
+                                   " delivers nothing, because its state is missing. Stop its members, and "
+                                   "run `moldau group reset-offsets`");
+      return close(error);
     default: break;
   }
   // Fetches go on waiting: the Java consumer throws if a fetch gets COORDINATOR_NOT_AVAILABLE.
   ++host_.state_failures;
+  has_succeeded_ = false;
+  host_.report_state(key_, fmt::format("{} cannot load or store its state: {}", host_.describe(key_),
+                                       error_name(error.code)));
   host_.logger.limited(io::Level::kWarn, "broker",
                        fmt::format("{}: retrying to load or store the state after {}: {}",
                                    host_.describe(key_), error_name(error.code), error.message));

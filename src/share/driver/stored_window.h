@@ -58,6 +58,7 @@ class StoredWindow {
   Request request_ = Request::kNone;
   bool must_read_ = true;
   bool rewound_ = false;
+  bool has_succeeded_ = false;           // since the last failure
   std::optional<ShareState> inherited_;  // the summary, from before the first read raised its leader epoch
   Instant verified_at_{};
   std::optional<Window> window_;

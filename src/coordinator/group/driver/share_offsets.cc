@@ -148,6 +148,7 @@ void ShareOffsets::list_partitions(Running running) {
     ShareOffsetsOfGroup& described = running->response.groups.emplace_back();
     described.group_id = group.group_id;
     if (!group.topics) {
+      running->listed_groups.insert(group.group_id);
       whole.emplace_back(running->response.groups.size() - 1, group.group_id);
       places.push_back(p_.shards.place_of(p_.leaders.lane, group.group_id));
       continue;
@@ -199,8 +200,10 @@ void ShareOffsets::read_summaries(Running running) {
 
 void ShareOffsets::read_high_watermarks(Running running) {
   std::set<TopicPartition> needed;
-  for (size_t i = 0; i < running->targets.size(); ++i)
+  for (size_t i = 0; i < running->targets.size(); ++i) {
+    if (running->listed_groups.contains(running->targets[i].group)) running->summaries[i].restart_if_lost();
     if (has_share_lag(running->summaries[i])) needed.insert(running->targets[i].partition);
+  }
   QueriesByLeader queries;
   for (const TopicPartition& id : needed)
     if (const PartitionRegistration* partition = p_.image->partition(id);

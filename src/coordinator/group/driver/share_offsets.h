@@ -3,6 +3,7 @@
 // Owner: the GroupCoordinator. Requests may come from any lane; descriptions run on the control lane.
 #pragma once
 #include <list>
+#include <set>
 
 #include "coordinator/group/driver/high_watermark_lookup.h"
 #include "coordinator/group/driver/hosted_groups.h"
@@ -42,6 +43,7 @@ class ShareOffsets {
     std::vector<ShareStateCalls::Target> targets;
     std::vector<Response::DescribeShareGroupOffsetsResponsePartition*> results;
     std::vector<ShareStateCalls::Summary> summaries;
+    std::set<std::string_view> listed_groups;  // their partitions are the initialized ones
     std::optional<ShareStateCalls> calls;
     std::optional<HighWatermarkLookup> lookup;
     io::Lifetime lifetime;

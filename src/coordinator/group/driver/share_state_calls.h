@@ -20,6 +20,13 @@ class ShareStateCalls {
     LeaderEpoch leader_epoch{0};
     int32_t delivery_complete_count = -1;
     Offset start_offset = kUninitializedStartOffset;
+
+    // For a partition that its group has initialized. Without its state, no record is known to be finished.
+    void restart_if_lost() {
+      if (error != ErrorCode::kNone || state_epoch > 0 || start_offset >= Offset(0)) return;
+      start_offset = Offset(0);
+      delivery_complete_count = 0;
+    }
   };
   // Makes the call for the target with that index.
   using Call = std::function<void(size_t index, SharePartitionKey, ports::ShareStatePort::StateDone)>;

@@ -106,6 +106,7 @@ void GroupLag::read_share_state() {
 }
 
 void GroupLag::resolve(std::vector<ShareStateCalls::Summary> summaries) {
+  for (ShareStateCalls::Summary& summary : summaries) summary.restart_if_lost();
   using Resolved = std::pair<std::vector<GroupSample>, QueriesByLeader>;
   runtime_.pool().call(
       home_,
