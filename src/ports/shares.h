@@ -45,6 +45,8 @@ struct ShareFetched {
   io::FileRange records = {};  // whole batches
   Buffer copy = {};  // if `records` has a length but no file: the records are the first bytes of this
   std::vector<AcquiredRange> acquired = {};
+  bool was_passed_over =
+      false;  // its next record must be alone in a response, so the next fetch should begin here
 };
 
 struct ShareAcknowledgements {

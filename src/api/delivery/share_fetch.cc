@@ -192,6 +192,9 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
 
   void rotate() {
     if (!preferred_) return;
+    for (const auto& [id, result] : results_)
+      if (result.fetched.was_passed_over)
+        return delivery_.sessions().rotate_past(member_, {id.topic_id, PartitionId(id.partition.value - 1)});
     const auto has_records = [](const auto& entry) { return !entry.second.fetched.acquired.empty(); };
     auto served = std::find_if(results_.lower_bound(*preferred_), results_.end(), has_records);
     if (served == results_.end()) served = std::ranges::find_if(results_, has_records);

@@ -129,6 +129,8 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
       .partition = key_.partition,
       .acquired = stored_.window()->acquire(demand, wanted.first, batches, host_.now())};
   if (fetched.acquired.empty()) {  // all were skipped, or need a fetch of their own
+    fetched.was_passed_over = demand.has_company;
+    if (fetched.was_passed_over) fetch.add_records(std::move(fetched));
     fetch.note_busy_partition();
     return listener_.on_change(*this);
   }
