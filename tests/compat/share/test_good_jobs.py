@@ -1,10 +1,17 @@
 """A queue drops no good job, and its costs grow with the job (docs/operate/queues.md)."""
+import random
+
 import pytest
+from compat.share.cases_lost_tail import ONE_SHARD
 from compat.share.queues import Queue
-from harness import share_groups
-from harness.commands import moldau
-from harness.share_consumer import CLOSE, RECORD_LIMIT, partitions_of
+from harness import rdkafka, share_groups
+from harness.acls import acl, add_users, create_acls, log_in
+from harness.bodies_admin import SET, alter
+from harness.commands import moldau, send
+from harness.loop_disks import LoopDisk
+from harness.share_consumer import ACCEPT, CLOSE, GROUP_RESOURCE, RECORD_LIMIT, RELEASE, ShareConsumer, configure_group, partitions_of
 from harness.share_state import state_request
+from harness.topics import create_unreplicated, topic_metadata
 from harness.waiting import wait_until
 
 
@@ -43,3 +50,50 @@ def test_a_queue_without_its_state_shows_in_health_and_has_lag(context):
     member = queue.member()
     wait_until(lambda: member.fetch() and "its state is missing" in moldau(queue.leader, "cluster", "health", check=False).stdout, 30, "the reason")
     assert share_groups.offsets(queue.leader, "workers") == {("jobs", 0): (0, 2)}
+
+
+def test_naming_a_dead_letter_topic_needs_the_rights_to_it(context):
+    node = add_users(context.new_broker({"errors.deadletterqueue.auto.create.topics.enable": "true"}), ["shop"]).start()
+    for topic in "dlq.shop", "dlq.other":
+        create_unreplicated(node, topic)
+    create_acls([node.port], [acl("shop", "All", "Group", "g"), acl("shop", "Write", "Topic", "dlq.shop", prefixed=True)])
+
+    def is_allowed(key, value):
+        with log_in(node.users_port, "shop") as shop:
+            response = shop.call("IncrementalAlterConfigs", 1, alter(GROUP_RESOURCE, "g", (SET, "errors.deadletterqueue." + key, value)))
+        return {0: True, 29: False}[response["responses"][0]["error_code"]]
+    assert [is_allowed("topic.name", name) for name in ("dlq.other", "dlq.shop.new", "dlq.shop")] == [False, False, True]
+    configure_group([node], "g", {"errors.deadletterqueue.topic.name": "dlq.other"})
+    assert is_allowed("topic.name", "dlq.other") and not is_allowed("copy.record.enable", "true")
+
+
+@pytest.mark.full
+def test_a_power_loss_after_the_first_fetch_skips_no_synced_job(context):
+    node = context.new_broker(ONE_SHARD)
+    disk = context.close_at_end(LoopDisk(node, "ext4"))
+    moldau(node.start(), "topic", "create", "jobs", "--partitions", "1", "--config", "flush.messages=1")
+    topic_id = topic_metadata(node, "jobs")["topic_id"]
+    share_groups.join(node, "g", "jobs", 1)
+    member = ShareConsumer(node, "g", topic_id)
+    wait_until(lambda: member.fetch() and share_groups.offsets(node, "g")["jobs", 0][0] == 0, 30, "the first position")
+    send(node, "jobs", ["waiting"])
+    disk.cut_power()
+    share_groups.join(node.start(), "g", "jobs", 1)
+    assert ShareConsumer(node, "g", topic_id).take() == {0: 1}
+
+
+@pytest.mark.full
+def test_librdkafka_reads_the_slices_of_a_compressed_batch(context):
+    queue, library = Queue(context), rdkafka.library()
+    jobs = [random.Random(number).randbytes(100) for number in range(400)]
+    producer = rdkafka.producer(queue.leader, compression_type="zstd", linger_ms=1000, enable_idempotence=True)
+    for job in jobs:
+        producer.produce("jobs", job, headers={"h": job[:2]})
+    assert producer.flush(30) == 0
+    member, seen = queue.member(), []
+    assert len(member.take()) == 400
+    member.confirm((0, 399, *[ACCEPT if offset % 50 else RELEASE for offset in range(400)]))
+    with library.ShareConsumer({"bootstrap.servers": queue.leader.bootstrap, "group.id": "workers"}) as consumer:
+        consumer.subscribe(["jobs"])
+        wait_until(lambda: seen.extend((m.offset(), m.value(), m.headers()) for m in consumer.poll(0.2)) or len(seen) >= 8, 60, "eight jobs")
+    assert seen == [(offset, jobs[offset], [("h", jobs[offset][:2])]) for offset in range(0, 400, 50)]
