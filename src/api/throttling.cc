@@ -139,9 +139,13 @@ bool throttle_fetch(Call& call, int64_t response_bytes, Instant now) {
   return call.is_throttled();
 }
 
-void charge_share_fetch(Call& call, int64_t response_bytes) {
-  charge_call(call, QuotaType::kFetch, static_cast<double>(response_bytes), Charge::kAlways,
-              call.lane().clock().now());
+bool charge_share_fetch(Call& call, int64_t response_bytes) {
+  constexpr Duration kMaxPause = std::chrono::milliseconds(500);
+  if (const auto throttle = call.quotas()->charge(
+          QuotaType::kFetch, quota_name_of(call), static_cast<double>(response_bytes),
+          response_bytes == 0 ? Charge::kIfAllowed : Charge::kAlways, call.lane().clock().now()))
+    call.throttle(static_cast<int32_t>(to_ms(std::min(*throttle, kMaxPause))));
+  return call.is_throttled();
 }
 
 }  // namespace moldau::api

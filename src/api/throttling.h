@@ -30,6 +30,7 @@ int32_t max_fetch_bytes(const Call& call);
 // True if the call is throttled. Then nothing is charged, and the response must be empty.
 bool throttle_fetch(Call& call, int64_t response_bytes, Instant now);
 // A share consumer gets the records that exceed its quota: dropping them would use up one of their deliveries.
-void charge_share_fetch(Call& call, int64_t response_bytes);
+// Its pauses are short, because they delay its acknowledgements. With 0 bytes, true means that it must acquire nothing.
+bool charge_share_fetch(Call& call, int64_t response_bytes);
 
 }  // namespace moldau::api

@@ -176,7 +176,7 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
     }
     if (wanted.partitions.empty() || wanted.max_records <= 0 || wanted.max_bytes <= 0) return;
     // Otherwise members would add to the debt without end, and starve the consumers that share their quota.
-    if (call_.quotas() && throttle_fetch(call_, 0, call_.lane().clock().now())) return;
+    if (call_.quotas() && charge_share_fetch(call_, 0)) return;
     if (wanted.partitions.size() > 1) preferred_ = wanted.partitions.front();
     ++open_steps_;
     delivery_.shares().fetch(call_.lane(), std::move(wanted),

@@ -70,7 +70,7 @@ void reply_to_share_fetch(Services& services, Call& call, SharePartitionResults 
     }
   }
   add_share_leaders(services, call, response);
-  if (call.quotas()) charge_share_fetch(call, bytes);
+  if (call.quotas() && !call.is_throttled()) charge_share_fetch(call, bytes);
   call.reply(response, std::move(ranges));
 }
 

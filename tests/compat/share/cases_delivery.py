@@ -136,7 +136,7 @@ def a_share_member_over_its_quota_acquires_nothing(context):
     wait_until(is_throttled, 30, "the quota")
     queue.add(b"job")
     response = second.fetch()
-    assert response["throttle_time_ms"] > 0 and not deliveries(response)
+    assert 0 < response["throttle_time_ms"] <= 500 and not deliveries(response)
 
 
 @case()
