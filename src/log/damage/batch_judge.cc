@@ -96,6 +96,11 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
 
   const BatchFrame& second = waiting_[0].frame;
   const Offset third = waiting_.size() > 1 ? waiting_[1].frame.base_offset : rules_.end;
+  // Both were raised: only without the jump do they fit before the third.
+  const Offset pair_end = without_jump + (second.next_offset() - second.base_offset);
+  if (jumps && !frame.wrapper && !after_damage && (dense || second.base_offset > frame.next_offset()) &&
+      pair_end == (third == kBeyondAnyOffset ? rules_.batch_end : third))
+    return true;
   const bool second_is_confirmed = second.next_offset() == third;
   if (second.base_offset >= frame.next_offset())
     return dense && after_damage && !before_damage && second_is_confirmed &&

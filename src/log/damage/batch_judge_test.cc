@@ -104,5 +104,20 @@ TEST(BatchJudge, TheSameWrongBitInTwoNeighboursIsNoEpoch) {
   EXPECT_EQ(judge.ranges().at(0).end, Offset(3));
 }
 
+TEST(BatchJudge, ARaisedOffsetDoesNotVouchForTheRaisedOneBeforeIt) {
+  for (const int64_t raised : {int64_t{18}, int64_t{1} << 49}) {
+    BatchJudge judge({.compacted = false}, 0, {});
+    ScannedBatch batch{.frame = {.size = 100}};
+    for (const int64_t offset : std::to_array<int64_t>({0, 9, raised, 3, 4})) {
+      batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+      judge.add(batch);
+      batch.position += batch.frame.size;
+    }
+    judge.finish(batch.position);
+    EXPECT_EQ(judge.ranges().at(0).first, Offset(1));
+    EXPECT_EQ(judge.next(), Offset(5));
+  }
+}
+
 }  // namespace
 }  // namespace moldau
