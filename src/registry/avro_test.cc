@@ -31,6 +31,11 @@ TEST(Avro, PrimitivesAreExact) {
   EXPECT_HAS(avro_of(R"("float")").encode("1e-50"), "expected a float");
   EXPECT_EQ(avro_of(R"(["null","long"])").encode("9007199254740993.0"), "028280808080808020");
   EXPECT_EQ(avro_of(R"(["long","float"])").encode("1.0"), "020000803f");
+  EXPECT_EQ(
+      avro_of(
+          R"([{"type":"map","values":"int"},{"type":"record","name":"R","fields":[{"name":"x","type":"float"}]}])")
+          .encode(R"({"x":1.0})"),
+      "020000803f");
   EXPECT_HAS(avro_of(R"("long")").encode("7.00000000000000000001"), "64-bit");
 }
 

@@ -51,7 +51,13 @@ class Encoder {
   explicit Encoder(const JsonDocument& document) : numbers_(document), traversal_(document.compact.size()) {}
 
   Result<std::string> run(const Type& type, const json::Value& value) {
-    TRY(write(type, value));
+    // 1.0 is an integer only if need be, because a union may have a record with a double too.
+    if (!write(type, value)) {
+      out_.clear();
+      takes_whole_fractions_ = true;
+      TRY(traversal_.check_not_aborted());
+      TRY(write(type, value));
+    }
     TRY(check_value_size(out_.size()));
     return std::move(out_);
   }
@@ -98,7 +104,8 @@ class Encoder {
   Status write_integer(const Type& type, const json::Value& value) {
     const auto number = value.is_string() ? parse_time(type, value.get_string())
                                           : exact_integer<int64_t>(numbers_.text_of(value));
-    if (number && (type.kind == Kind::kLong || std::in_range<int32_t>(*number))) {
+    if (number && (takes_whole_fractions_ || !value.is_double()) &&
+        (type.kind == Kind::kLong || std::in_range<int32_t>(*number))) {
       append_long(out_, *number);
       return {};
     }
@@ -226,6 +233,7 @@ class Encoder {
   JsonNumbers numbers_;
   Traversal traversal_;
   std::string out_;
+  bool takes_whole_fractions_ = false;
   bool in_default_ = false;  // the value is from the schema, in the specification's notation
 };
 
