@@ -88,6 +88,10 @@ class Decoder {
     return {};
   }
 
+  Status check_room_for(std::string_view text) {
+    return traversal_.locate(check_value_size(out_.size() + escaped_size(text)));
+  }
+
   Status emit(std::string_view text) {
     TRY(check_input());
     TRY(traversal_.spend_on_bytes(text.size()));
@@ -103,6 +107,7 @@ class Decoder {
   Status emit_bytes(const Type& type, std::string_view bytes) {
     TRY(check_input());
     if (type.kind == Kind::kString && !is_utf8(bytes)) traversal_.add_note("the string is not UTF-8");
+    if (type.kind == Kind::kString) TRY(check_room_for(bytes));
     const Result<std::string> text = bytes_to_json(type, bytes);
     if (!text) {
       TRY(traversal_.spend(conversion_work(type, std::min<size_t>(bytes.size(), kMaxDecimalDigits))));
@@ -178,6 +183,7 @@ class Decoder {
     TRY(read_blocks([&]() -> Status {
       const std::string_view key = take_sized();
       TRY(check_input());
+      TRY(check_room_for(key));
       if (!is_utf8(key)) traversal_.add_note("a key is not UTF-8");
       if (!keys.insert(key).second) traversal_.add_note(fmt::format("the key {} appears twice", quote(key)));
       return read_member(key, type.element());

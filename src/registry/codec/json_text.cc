@@ -55,7 +55,7 @@ std::string_view take_json_token(std::string_view& text) {
 }
 
 Result<JsonDocument> compact_json(std::string_view text) {
-  TRY(check_value_size(text.size()));
+  TRY(check_value_size(escaped_size(text)));
   JsonDocument document;
   for (std::string_view rest = text; !rest.empty();) {
     const std::string_view token = take_json_token(rest);
@@ -92,6 +92,13 @@ Result<JsonDocument> read_json_to_encode(std::string_view text) {
 Status check_value_size(size_t bytes) {
   if (bytes <= kMaxValueBytes) return {};
   return invalid_request(fmt::format("the value exceeds {} bytes", kMaxValueBytes));
+}
+
+size_t escaped_size(std::string_view text) {
+  const auto is_spelled_out = [](unsigned char c) {
+    return absl::ascii_iscntrl(c) && !absl::ascii_isspace(c);
+  };
+  return text.size() + (5 * static_cast<size_t>(std::ranges::count_if(text, is_spelled_out)));
 }
 
 std::string json_string(std::string_view text) {

@@ -28,6 +28,7 @@ Result<JsonDocument> read_json_to_encode(std::string_view text);
 std::string_view take_json_token(std::string_view& text);
 
 Status check_value_size(size_t bytes);
+size_t escaped_size(std::string_view text);  // roughly; check it before a large text is escaped
 std::string json_string(std::string_view text);
 // For an error message: a scalar as it is written, or "an array", or "an object".
 std::string describe_json(const json::Value& value);

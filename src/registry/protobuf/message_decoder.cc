@@ -97,12 +97,16 @@ class MessageDecoder {
   }
 
   Status read_value(const Field& field, Occurrences parts) {
-    return field.message_type() ? read_message(*field.message_type(), parts) : emit(scalar(field, parts));
+    if (field.message_type()) return read_message(*field.message_type(), parts);
+    TRY_ASSIGN(const std::string text, scalar(field, parts));
+    return emit(text);
   }
 
-  std::string scalar(const Field& field, Occurrences values) {
-    if (field.type() == Field::TYPE_STRING && !is_utf8(last_bytes(values)))
-      traversal_.add_note("the string is not UTF-8");
+  Result<std::string> scalar(const Field& field, Occurrences values) {
+    if (field.type() == Field::TYPE_STRING) {
+      TRY(traversal_.locate(check_value_size(string_bytes_ += escaped_size(last_bytes(values)))));
+      if (!is_utf8(last_bytes(values))) traversal_.add_note("the string is not UTF-8");
+    }
     return scalar_to_json(field, last_bytes(values));
   }
 
@@ -128,7 +132,7 @@ class MessageDecoder {
     absl::btree_map<std::string, const Occurrence*> by_key;  // the last of a key counts
     for (const Occurrence& each : entries) {
       TRY_ASSIGN(const auto pair, split_fields(entry, {&each, 1}, traversal_));
-      const std::string key = scalar(*entry.field(0), of_field(pair, 0));
+      TRY_ASSIGN(const std::string key, scalar(*entry.field(0), of_field(pair, 0)));
       by_key[key.starts_with('"') ? key.substr(1, key.size() - 2) : key] = &each;
     }
     out_ += '{';
@@ -151,7 +155,8 @@ class MessageDecoder {
 
   Status read_any(const pb::Descriptor& any, Occurrences all) {
     if (all.empty()) return emit("{}");
-    TRY(emit(R"({"@type":)" + scalar(*any.field(0), of_field(all, 0))));
+    out_ += R"({"@type":)";
+    TRY(read_value(*any.field(0), of_field(all, 0)));
     const Occurrence content{last_bytes(of_field(all, 1))};
     if (const pb::Descriptor* type = find_(last_bytes(of_field(all, 0)))) {
       const size_t start = out_.size();
@@ -175,6 +180,7 @@ class MessageDecoder {
   const FindMessage& find_;
   Traversal traversal_;
   std::string out_;
+  size_t string_bytes_ = 0;
 };
 
 }  // namespace
