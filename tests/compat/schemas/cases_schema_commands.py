@@ -10,24 +10,12 @@ from harness.certificates import Authority, write_properties
 from harness.commands import lines, moldau
 from harness.group_kinds import new_queue, node_for_all_groups
 from harness.processes import run
-from harness.schema_registry import Registry, framed
+from harness.schema_registry import framed
 from harness.waiting import wait_until
+from compat.schemas.nodes import node_with, registry_of_ints
 from compat.schemas.shop_messages import ORDER, ORDER_JSON, PROTOS
 
 FORTY_TWO = framed(1, b"\x54")
-
-
-def registry_of_ints(context, **security):
-    registry = context.close_at_end(Registry(**security))
-    registry.register("number", '"int"')
-    return registry
-
-
-def node_with(context, *values):
-    moldau(context.broker, "topic", "create", "t")
-    records = "".join(json.dumps({"value_base64": base64.b64encode(value).decode()}) + "\n" for value in values)
-    moldau(context.broker, "produce", "t", "--input", "json", input=records.encode())
-    return context.broker
 
 
 def values_or_reasons(node, *options):

@@ -5,7 +5,7 @@ import pathlib
 import re
 
 from compat.copies.records import write
-from compat.schemas.cases_schema_commands import node_with, registry_of_ints
+from compat.schemas.nodes import node_with, registry_of_ints
 from harness.broker import MOLDAU
 from harness.commands import lines, moldau
 from harness.console import Console

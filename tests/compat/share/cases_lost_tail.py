@@ -1,13 +1,12 @@
 """Share groups on a log that an unclean election has shortened."""
+from compat.share.queues import ONE_SHARD
 from harness.batches import batch
 from harness.cases import case
 from harness.cluster import Cluster
 from harness.commands import moldau
 from harness.share_consumer import ACCEPT, ShareConsumer, create_share_group
-from harness.share_groups import TIMELESS, offsets, reset
+from harness.share_groups import offsets, reset
 from harness.topics import append, create, create_on, create_unreplicated, topic_metadata
-
-ONE_SHARD = TIMELESS | {"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1"}
 
 
 @case(full=True)

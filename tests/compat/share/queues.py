@@ -3,8 +3,11 @@ from harness.batches import batch
 from harness.cluster import Cluster
 from harness.commands import moldau
 from harness.share_consumer import ShareConsumer, create_share_group
+from harness.share_groups import TIMELESS
 from harness.topics import append, create, topic_metadata
 from harness.waiting import wait_until
+
+ONE_SHARD = TIMELESS | {"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1"}
 
 
 class Queue:

@@ -2,8 +2,7 @@
 import random
 
 import pytest
-from compat.share.cases_lost_tail import ONE_SHARD
-from compat.share.queues import Queue
+from compat.share.queues import ONE_SHARD, Queue
 from harness import rdkafka, share_groups
 from harness.acls import acl, add_users, create_acls, log_in
 from harness.bodies_admin import SET, alter
