@@ -316,7 +316,7 @@ void ControllerTerm::fence_one_stale_broker() {
   if (options_.degradation_detection && raft_.quorum().voters().ids().size() > 1 &&
       sessions_.suggest_own_fault(replay_.image(), options_.node_id, now(),
                                   [this](BrokerId id) { return degraded_.is_reached(id, now()); }))
-    return resign_soon("several brokers no longer reach this controller");
+    return resign_soon("a live broker, or most brokers, no longer reach this controller");
   if (const auto expired = sessions_.take_expired(lane_.clock().now())) {
     const BrokerRegistration* broker = replay_.image().broker(expired->id);
     if (broker && broker->epoch == expired->epoch && is_relied_on(derived_.index(), *broker)) {

@@ -85,7 +85,7 @@ bool BrokerSessions::suggest_own_fault(const ClusterImage& image, BrokerId self,
       has_lost_live_one |= is_alive(id);
     }
   }
-  return lost >= 2 && (lost > heard_lately || has_lost_live_one);
+  return has_lost_live_one || (lost >= 2 && lost > heard_lately);
 }
 
 Offset BrokerSessions::lowest_active_offset(const ClusterImage& image,

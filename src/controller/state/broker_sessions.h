@@ -43,7 +43,7 @@ class BrokerSessions {
   };
   std::optional<Expired> take_expired(Instant now);
   std::optional<Instant> next_expiry() const;
-  // Several active brokers besides `self` have fallen silent in this term, for half a session. They are most of the brokers,
+  // Active brokers besides `self` have fallen silent in this term, for half a session. They are two or more and the majority,
   // or one is known to be alive. The loss of a rack is neither.
   bool suggest_own_fault(const ClusterImage& image, BrokerId self, Instant now,
                          const std::function<bool(BrokerId)>& is_alive) const;

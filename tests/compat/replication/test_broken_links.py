@@ -45,14 +45,14 @@ def test_the_clients_of_a_leader_that_is_cut_off_find_the_new_one(context):
     rdkafka.close(consumer)
 
 
-def test_a_controller_that_two_live_brokers_cannot_reach_resigns(context):
+def test_a_controller_that_a_live_broker_cannot_reach_resigns(context):
     cluster = hosts(context, 6, voters=3).start()
 
     def active():
         return moldau_json(cluster.brokers[1], "controller status")["node_id"]
     first = active()
     create_topic(cluster, "t", "4:5:6")
-    cut_off(cluster, first, [4, 5])
+    cut_off(cluster, first, [4])
     wait_until(lambda: active() != first, 30, "another controller")
     write(cluster.brokers[4], "t", b"after")
 
