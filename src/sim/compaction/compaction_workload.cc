@@ -32,15 +32,21 @@ void CompactionWorkload::stop(const RunUntil& run_until) {
 }
 
 void CompactionWorkload::check_replica(const RunUntil& run_until, const std::string& broker,
-                                       int64_t log_start, int64_t log_end) {
+                                       int64_t log_start, int64_t log_end,
+                                       const std::function<bool()>& is_moved) {
   // A consumer may read a value and miss its tombstone, if compaction removes both meanwhile. A second scan gets neither.
   std::optional<KeyLedger::Fault> fault;
   for (int scans = 0; scans == 0 || (fault && scans < 2); ++scans) {
     scan_ = {broker, log_start, log_end, log_start};
     if (log_start < log_end) clients_.lane.post([this] { fetch(); });
-    if (!run_until([this] { return scan_.position >= scan_.log_end; }))
+    const auto has_ended = [&] {
+      scan_.is_abandoned |= is_moved();
+      return scan_.position >= scan_.log_end;
+    };
+    if (!run_until(has_ended))
       return violate(
           {"hanging transaction", fmt::format("reading stops at offset {} of {}", scan_.position, log_end)});
+    if (scan_.is_abandoned) return;
     fault = ledger_.check_table(scan_.table, topic_.had_retention() ? scan_.log_start : 0);
   }
   if (fault) return violate(*fault);
@@ -56,6 +62,7 @@ void CompactionWorkload::fetch() {
                  const int64_t before = scan_.position;
                  if (response && !response->responses.empty())
                    on_fetched(response->responses[0].partitions.at(0));
+                 if (scan_.is_abandoned) scan_.position = scan_.log_end;
                  if (scan_.position < scan_.log_end)
                    reader_.pause(scan_.position > before ? 1 : 300, [this] { fetch(); });
                });

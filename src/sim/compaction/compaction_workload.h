@@ -21,9 +21,9 @@ class CompactionWorkload {
   const std::list<KeyedProducer>& producers() const { return producers_; }
   // After all faults have healed.
   void stop(const RunUntil& run_until);
-  // After stop(). Reads the broker's replica from `log_start` to `log_end`.
-  void check_replica(const RunUntil& run_until, const std::string& broker, int64_t log_start,
-                     int64_t log_end);
+  // After stop(). Reads the broker's replica from `log_start` to `log_end`, unless healing moves it away meanwhile.
+  void check_replica(const RunUntil& run_until, const std::string& broker, int64_t log_start, int64_t log_end,
+                     const std::function<bool()>& is_moved);
 
  private:
   struct Scan {
@@ -32,6 +32,7 @@ class CompactionWorkload {
     int64_t log_end = 0;
     int64_t position = 0;
     KeyLedger::Table table = {};
+    bool is_abandoned = false;
   };
 
   void fetch();

@@ -223,13 +223,21 @@ void ClusterRun::finish_compaction() {
   const ClusterInvariants& invariants = cluster_.invariants();
   const PartitionLedger& ledger =
       invariants.partitions().at({invariants.image()->topic(kKeyedTopic)->id, PartitionId(0)});
-  for (const int32_t broker : ledger.registration()->replicas.to_vector()) {
+  for (std::set<int32_t> checked;;) {
+    const auto current = ledger.registration()->replicas.to_vector();
+    const auto next = std::ranges::find_if(current, [&](int32_t id) { return checked.insert(id).second; });
+    if (next == current.end()) return;
+    const BrokerId broker(*next);
     const auto& replicas = ledger.replicas();
     const int64_t end = ledger.committed_end();
-    if (run_until_(
-            [&] { return replicas.at(BrokerId(broker)).log_end >= end; }))  // otherwise read_all() reports it
-      compaction_->check_replica(run_until_, cluster_.by_id(broker)->machine->name(),
-                                 replicas.at(BrokerId(broker)).log_start, end);
+    const auto is_moved = [&] { return !ledger.registration()->replicas.contains(broker); };
+    // If it does not catch up, read_all() reports that.
+    if (run_until_([&] {
+          return is_moved() || (replicas.contains(broker) && replicas.at(broker).log_end >= end);
+        }) &&
+        !is_moved())
+      compaction_->check_replica(run_until_, cluster_.by_id(broker.value)->machine->name(),
+                                 replicas.at(broker).log_start, end, is_moved);
   }
 }
 
