@@ -23,6 +23,7 @@ def test_a_leader_that_reaches_only_the_controller_is_replaced(context):
 def test_a_follower_that_cannot_reach_its_leader_leaves_the_isr(context):
     cluster = hosts(context, 4).start()
     create_topic(cluster, "t", "2:3:4")
+    write(cluster.brokers[2], "t", b"before")
     cut_off(cluster, 2, [4])
     assert wait_until_out(cluster, "t", 4)[0]["leader_id"] == 2
     assert "it cannot fetch from broker 2" in moldau_json(cluster.brokers[1], "cluster health", code=1)["reasons"][0]["message"]
