@@ -1,17 +1,30 @@
 // The bound on a file or a line that a command holds in memory.
 #pragma once
+#include <new>
 #include <string>
 
 #include "base/result.h"
 
 namespace moldau {
 
-inline constexpr size_t kMaxInputBytes = size_t{100} << 20;  // the default of socket.request.max.bytes
+inline constexpr size_t kMaxInputBytes = size_t{256} << 20;
 
-// Call it before `text` grows. Large input gets all its room at once, because doubling would take three times as much.
-inline Status make_room_for_input(std::string& text, size_t more, const std::string& what) {
-  if (text.size() + more > kMaxInputBytes) return invalid_request(what + " is larger than 100 MiB");
-  if (text.size() + more > kMaxInputBytes / 16) text.reserve(kMaxInputBytes);
+inline Status check_input_size(size_t bytes, const std::string& what) {
+  if (bytes > kMaxInputBytes) return invalid_request(what + " is larger than 256 MiB");
+  return {};
+}
+
+// Call it before `text` grows. Large input gets its room in two steps, because doubling would take three times as much.
+inline Status make_room_for_input(std::string& text, size_t more) {
+  constexpr size_t kLargestRequest = size_t{100} << 20;  // by default
+  const size_t needed = text.size() + more;
+  if (needed <= text.capacity() || needed <= kLargestRequest / 16) return {};
+  if (needed > kLargestRequest) {  // the allocator aborts if reserve() fails
+    void* trial = ::operator new(kMaxInputBytes + more, std::nothrow);
+    if (!trial) return invalid_request("out of memory: the input is larger than 100 MiB");
+    ::operator delete(trial);
+  }
+  text.reserve(needed <= kLargestRequest ? kLargestRequest : kMaxInputBytes + more);
   return {};
 }
 

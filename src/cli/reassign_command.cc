@@ -26,7 +26,8 @@ Result<std::string> read_plan_from_input(Session& session) {
   for (std::string line;; text += line + "\n") {
     TRY_ASSIGN(const bool has_line, lines.next(line));
     if (!has_line) return text;
-    TRY(make_room_for_input(text, line.size() + 1, "the plan"));
+    TRY(check_input_size(text.size() + line.size(), "the plan"));
+    TRY(make_room_for_input(text, line.size() + 1));
   }
 }
 
