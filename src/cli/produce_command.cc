@@ -4,6 +4,7 @@
 #include <istream>
 #include <utility>
 
+#include "base/json/json_scan.h"
 #include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
@@ -43,15 +44,7 @@ Result<RecordEncoder> open_encoder(Session& session, const SchemaOptions& option
 
 // Of the JSON object, array or string at the start, which may contain the key separator. 0: there is none.
 size_t bracketed_size(std::string_view line) {
-  bool in_string = false;
-  int depth = 0;
-  for (size_t at = 0; at < line.size(); at += line[at] == '\\' ? 2 : 1) {
-    const char c = line[at];
-    if (c == '"') in_string = !in_string;
-    if (!in_string) depth += (c == '{' || c == '[') - (c == '}' || c == ']');
-    if (!in_string && depth == 0) return at == 0 ? 0 : at + 1;
-  }
-  return 0;
+  return line.find_first_of("{[\"") == 0 ? json::take_value(line).size() : 0;
 }
 
 Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncoder& encoder,

@@ -1,5 +1,6 @@
 #include "client/json_input.h"
 
+#include "base/json/json_scan.h"
 #include "config/value.h"
 
 namespace moldau::client {
@@ -15,12 +16,9 @@ bool has_trailing_comma(std::string_view text) {
 
 size_t count_outside_strings(std::string_view text, std::initializer_list<std::string_view> words) {
   size_t count = 0;
-  bool in_string = false;
-  for (size_t at = 0; at < text.size(); at += text[at] == '\\' ? 2 : 1) {
-    if (text[at] == '"') in_string = !in_string;
-    if (in_string) continue;
-    for (const std::string_view word : words)
-      count += text[at] == word[0] && text.substr(at).starts_with(word);
+  while (!text.empty()) {
+    const std::string_view token = json::take_token(text);
+    for (const std::string_view word : words) count += token[0] != '"' && token.contains(word);
   }
   return count;
 }

@@ -4,33 +4,23 @@
 
 #include <algorithm>
 
+#include "base/json/json_scan.h"
 #include "base/quote.h"
 #include "client/json_input.h"
-#include "config/value.h"
 
 namespace moldau::cli {
 namespace {
 
-// Removes the text up to the next , : or } that is outside strings and brackets. The JSON is valid.
-std::string_view take_json_value(std::string_view& text) {
-  size_t at = 0;
-  bool in_string = false;
-  for (int depth = 0; in_string || depth > 0 || !std::string_view(",:}").contains(text[at]); ++at) {
-    const char c = text[at];
-    if (c == '\\') ++at;
-    if (c == '"') in_string = !in_string;
-    if (!in_string) depth += (c == '{' || c == '[') - (c == '}' || c == ']');
-  }
-  const std::string_view taken = config::trim(text.substr(0, at));
-  text.remove_prefix(at + 1);
-  return taken;
-}
-
 // A member that the object has, as it was written: parsing would round its numbers.
 std::string_view member_text(std::string_view object, std::string_view name) {
+  const auto take = [&object] {
+    const std::string_view taken = json::take_value(object);
+    json::take_value(object);  // the colon or the comma
+    return taken;
+  };
   object.remove_prefix(object.find('{') + 1);
-  while (json::parse(take_json_value(object)).value() != json::Value(name)) take_json_value(object);
-  return take_json_value(object);
+  while (json::parse(take()).value() != json::Value(name)) take();
+  return take();
 }
 
 // A decoded part keeps its Protobuf message, because its JSON may fit another one too.

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <set>
 
+#include "base/json/json_scan.h"
 #include "base/quote.h"
 #include "base/reader.h"
 #include "base/utf8.h"
@@ -89,7 +90,7 @@ class Decoder {
   }
 
   Status check_room_for(std::string_view text) {
-    return traversal_.locate(check_value_size(out_.size() + escaped_size(text)));
+    return traversal_.locate(check_value_size(out_.size() + json::escaped_size(text)));
   }
 
   Status emit(std::string_view text) {

@@ -1,4 +1,5 @@
 #include "registry/codec/json_numbers.h"
+#include "base/json/json_scan.h"
 
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
@@ -17,8 +18,8 @@ void JsonNumbers::collect(const json::Value& value, std::string_view& rest) {
   if (const json::Object* object = value.if_object())
     for (const auto& member : *object) collect(member.value(), rest);
   if (!value.is_number()) return;
-  std::string_view token = take_json_token(rest);
-  while (token[0] != '-' && !absl::ascii_isdigit(token[0])) token = take_json_token(rest);
+  std::string_view token = json::take_token(rest);
+  while (token[0] != '-' && !absl::ascii_isdigit(token[0])) token = json::take_token(rest);
   if (value.is_double() || token == "-0") texts_[&value] = token;
 }
 

@@ -5,13 +5,12 @@
 
 #include <algorithm>
 
+#include "base/json/json_scan.h"
 #include "base/quote.h"
 #include "base/utf8.h"
 
 namespace moldau::registry {
 namespace {
-
-constexpr std::string_view kJsonSeparators = " \t\r\n,:[]{}\"";
 
 // `007`, `.5` and `1.`, which json::parse() accepts.
 bool is_lenient_number(std::string_view word) {
@@ -41,29 +40,21 @@ size_t count_json_members(const json::Value& value) {
 
 }  // namespace
 
-std::string_view take_json_token(std::string_view& text) {
-  size_t size = 1;
-  if (text[0] == '"') {
-    while (size < text.size() && text[size] != '"') size += text[size] == '\\' ? 2 : 1;
-    ++size;
-  } else {
-    size = std::max(size, text.find_first_of(kJsonSeparators));
-  }
-  const std::string_view token = text.substr(0, size);
-  text.remove_prefix(token.size());
-  return token;
-}
-
 Result<JsonDocument> compact_json(std::string_view text) {
-  TRY(check_value_size(escaped_size(text)));
+  TRY(check_value_size(text.size()));
   JsonDocument document;
   for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view token = take_json_token(rest);
+    const std::string_view token = json::take_token(rest);
     const char first = token[0];
     if (first == ':') ++document.members;
     if (first == ',' || first == '[' || first == '{') ++document.values;
     if (document.values > kMaxJsonValues)
       return invalid_request(fmt::format("the JSON has more than {} values", kMaxJsonValues));
+    // Quotes and backslashes are escaped already.
+    if (first == '"' && !is_plain_ascii(token))
+      TRY(check_value_size(
+          document.compact.size() + json::escaped_size(token) -
+          static_cast<size_t>(std::ranges::count(token, '\\') + std::ranges::count(token, '"'))));
     if (first == '"')
       document.compact += with_fewest_escapes(token);
     else if (is_lenient_number(token))
@@ -92,13 +83,6 @@ Result<JsonDocument> read_json_to_encode(std::string_view text) {
 Status check_value_size(size_t bytes) {
   if (bytes <= kMaxValueBytes) return {};
   return invalid_request(fmt::format("the value exceeds {} bytes", kMaxValueBytes));
-}
-
-size_t escaped_size(std::string_view text) {
-  const auto is_spelled_out = [](unsigned char c) {
-    return absl::ascii_iscntrl(c) && !absl::ascii_isspace(c);
-  };
-  return text.size() + (5 * static_cast<size_t>(std::ranges::count_if(text, is_spelled_out)));
 }
 
 std::string json_string(std::string_view text) {

@@ -24,11 +24,7 @@ Result<JsonDocument> read_json(std::string_view text, size_t max_depth = json::k
 // Also rejects a repeated name in an object, because readers disagree on its value.
 Result<JsonDocument> read_json_to_encode(std::string_view text);
 
-// Removes a string, a word or one separator from a text that is not empty.
-std::string_view take_json_token(std::string_view& text);
-
 Status check_value_size(size_t bytes);
-size_t escaped_size(std::string_view text);  // roughly; check it before a large text is escaped
 std::string json_string(std::string_view text);
 // For an error message: a scalar as it is written, or "an array", or "an object".
 std::string describe_json(const json::Value& value);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/json/json_scan.h"
 #include "base/utf8.h"
 #include "registry/protobuf/scalars.h"
 #include "registry/protobuf/special_texts.h"
@@ -104,7 +105,7 @@ class MessageDecoder {
 
   Result<std::string> scalar(const Field& field, Occurrences values) {
     if (field.type() == Field::TYPE_STRING) {
-      TRY(traversal_.locate(check_value_size(string_bytes_ += escaped_size(last_bytes(values)))));
+      TRY(traversal_.locate(check_value_size(string_bytes_ += json::escaped_size(last_bytes(values)))));
       if (!is_utf8(last_bytes(values))) traversal_.add_note("the string is not UTF-8");
     }
     return scalar_to_json(field, last_bytes(values));

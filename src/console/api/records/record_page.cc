@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/json/json_scan.h"
 #include "base/utf8.h"
 #include "console/api/input.h"
 #include "protocol/base64.h"
@@ -26,16 +27,6 @@ std::string_view utf8_prefix(std::string_view text, size_t limit) {
   return text.substr(0, size);
 }
 
-// An upper bound for UTF-8 text. 0xc2 begins the control characters from U+0080.
-size_t escaped_size(std::string_view text) {
-  size_t size = 0;
-  for (const char c : text) {
-    const auto byte = static_cast<uint8_t>(c);
-    size += byte < 0x20 || byte == 0x7f || byte == 0xc2 ? kEscapeBytes : c == '"' || c == '\\' ? 2 : 1;
-  }
-  return size;
-}
-
 // Adds the size of the JSON to `bytes`.
 json::Value data_to_json(const std::optional<Bytes>& data, size_t limit, size_t& bytes) {
   bytes += kDataJsonBytes;
@@ -45,7 +36,7 @@ json::Value data_to_json(const std::optional<Bytes>& data, size_t limit, size_t&
   if (const std::string_view text = utf8_prefix(as_text(*data), limit); is_utf8(text)) {
     out["text"] = text;
     shown = text.size();
-    bytes += escaped_size(text);
+    bytes += json::escaped_size(text);
   } else {
     const std::string coded = protocol::to_base64(data->first(shown));
     out["base64"] = coded;
@@ -58,7 +49,8 @@ json::Value data_to_json(const std::optional<Bytes>& data, size_t limit, size_t&
 
 json::Object decoded_to_json(const registry::Decoded& decoded, size_t limit, size_t& bytes) {
   const std::string_view text = utf8_prefix(decoded.json, limit);
-  bytes += 2 * kDataJsonBytes + escaped_size(text) + decoded.message.size() + escaped_size(decoded.note);
+  bytes += 2 * kDataJsonBytes + json::escaped_size(text) + decoded.message.size() +
+           json::escaped_size(decoded.note);
   json::Object out{{"json", text}, {"format", decoded.format}};
   if (decoded.schema_id) out["schema_id"] = *decoded.schema_id;
   if (!decoded.message.empty()) out["message"] = decoded.message;
@@ -75,7 +67,7 @@ json::Value part_to_json(const RecordView& record, registry::Part part,
   const registry::Decoding decoding = presentation.decode(record, part);
   if (!decoding) {
     const std::string_view reason = utf8_prefix(decoding.error().message, kMaxReasonBytes);
-    bytes += kDataJsonBytes + escaped_size(reason);
+    bytes += kDataJsonBytes + json::escaped_size(reason);
     out.get_object()["decode_error"] = reason;
   } else if (*decoding) {
     out.get_object()["decoded"] = decoded_to_json(**decoding, presentation.max_bytes, bytes);
