@@ -4,6 +4,7 @@
 
 #include "record/batch_builder.h"
 #include "record/batch_walk.h"
+#include "record/stored_options.h"
 
 namespace moldau::delivery {
 namespace {
@@ -25,15 +26,9 @@ std::string bytes_at(const ports::FetchOutcome& read, int64_t position, size_t l
 }
 
 BatchBuilder builder_like(const std::string& header) {
-  const BatchHeader stored(as_bytes(header).data());
-  return BatchBuilder({.base_offset = stored.base_offset(),
-                       .leader_epoch = stored.leader_epoch(),
-                       .timestamp_type = stored.timestamp_type(),
-                       .append_time = stored.max_timestamp(),
-                       .producer_id = stored.producer_id(),
-                       .producer_epoch = stored.producer_epoch(),
-                       .base_sequence = stored.base_sequence(),
-                       .transactional = stored.is_transactional() && stored.has_producer_id()});
+  BatchOptions options = options_of(BatchHeader(as_bytes(header).data()));
+  options.codec = Codec::kNone;
+  return BatchBuilder(options);
 }
 
 std::span<const AcquiredRange> overlapping(std::span<const AcquiredRange> acquired, const LogBatch& batch) {
