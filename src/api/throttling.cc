@@ -101,9 +101,10 @@ bool is_tier_request(const Services& services, const Call& call) {
   }
 }
 
-void charge_call(Call& call, QuotaType type, double amount, Charge charge, Instant now) {
+void charge_call(Call& call, QuotaType type, double amount, Charge charge, Instant now,
+                 Duration max_pause = Duration::max()) {
   if (const auto throttle = call.quotas()->charge(type, quota_name_of(call), amount, charge, now))
-    call.throttle(static_cast<int32_t>(to_ms(*throttle)));
+    call.throttle(static_cast<int32_t>(to_ms(std::min(*throttle, max_pause))));
 }
 
 }  // namespace
@@ -141,10 +142,9 @@ bool throttle_fetch(Call& call, int64_t response_bytes, Instant now) {
 
 bool charge_share_fetch(Call& call, int64_t response_bytes) {
   constexpr Duration kMaxPause = std::chrono::milliseconds(500);
-  if (const auto throttle = call.quotas()->charge(
-          QuotaType::kFetch, quota_name_of(call), static_cast<double>(response_bytes),
-          response_bytes == 0 ? Charge::kIfAllowed : Charge::kAlways, call.lane().clock().now()))
-    call.throttle(static_cast<int32_t>(to_ms(std::min(*throttle, kMaxPause))));
+  charge_call(call, QuotaType::kFetch, static_cast<double>(response_bytes),
+              response_bytes == 0 ? Charge::kIfAllowed : Charge::kAlways, call.lane().clock().now(),
+              kMaxPause);
   return call.is_throttled();
 }
 
