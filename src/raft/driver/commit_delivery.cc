@@ -150,13 +150,13 @@ Status CommitDelivery::deliver_batch(const BatchHeader& batch, std::span<const B
 
 // ---- the leader
 
-// Another node's leadership is announced at once; this node's only after all records of earlier epochs are delivered.
 void CommitDelivery::set_heard_leader(LeaderAndEpoch leader) {
   if (leader == heard_) return;
   heard_ = std::move(leader);
   announce_leader();
 }
 
+// Another node's leadership is announced at once; this node's only after all records of earlier epochs are delivered.
 void CommitDelivery::announce_leader() {
   const LeaderAndEpoch now = heard_.leader != kNoBroker ? heard_ : core_.leader();
   const bool own = now.leader == core_.options.node_id;

@@ -25,8 +25,8 @@ Result<LoadedCodec> load_codec(const SchemaSource& source, std::string_view name
 
 Decoding decode_payload(const LoadedCodec& loaded, Bytes payload, std::string_view name,
                         std::optional<int32_t> id) {
-  static std::mutex
-      turn;  // a decoding can take many times the record's size, and the console's run inside the broker
+  // A decoding can take many times the record's size, and those of the console run inside the broker.
+  static std::mutex turn;
   const std::lock_guard lock(turn);
   auto json = loaded.codec->decode(payload);
   if (!json) return invalid_request(fmt::format("it does not match {}: {}", name, json.error().message));

@@ -40,9 +40,8 @@ class StalledQueues {
     std::string message = {};
 
     bool is_lasting() const { return latest - first >= std::chrono::seconds(5); }
-    bool is_over(Instant now) const {
-      return now - latest > std::chrono::seconds(30);
-    }  // a request fails sooner
+    // A request fails sooner than this.
+    bool is_over(Instant now) const { return now - latest > std::chrono::seconds(30); }
   };
 
   std::map<SharePartitionKey, Failures> failing_;
