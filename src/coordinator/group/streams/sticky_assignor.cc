@@ -138,6 +138,12 @@ class StickyPlanner {
     bool stateful;
     std::vector<Claim> claims;
     MemberLoads::Holders holders;  // the first has the active task
+
+    bool is_orphan() const {
+      return std::ranges::none_of(claims, [](const Claim& c) {
+        return c.basis == Basis::kRunsIt || c.basis == Basis::kAwaitsActive;
+      });
+    }
   };
 
   void add_claims(size_t index, const AssignorMember& member) {
@@ -149,6 +155,7 @@ class StickyPlanner {
     };
     const auto is_active = [](const auto& entry) { return entry.second.role == Role::kActive; };
     has_idle_member_ |= !member.assigned || std::ranges::none_of(*member.assigned, is_active);
+    has_new_member_ |= !member.assigned || member.assigned->empty();
     if (member.assigned)
       for (const auto& [task, copy] : *member.assigned)
         add(task, copy.role == Role::kActive ? Basis::kRunsIt : Basis::kFollowsIt);
@@ -180,10 +187,12 @@ class StickyPlanner {
         }
       }
     }
+    const bool balances =
+        has_new_member_ || (has_idle_member_ && std::ranges::none_of(slots_, &Slot::is_orphan));
     for (Slot& slot : slots_) {
       const bool has_copy =
           slot.stateful && !slot.claims.empty() && slot.claims.front().basis <= Basis::kFollowsIt;
-      if (slot.holders.empty() && has_copy && !has_idle_member_) give(slot, slot.claims.front().member);
+      if (slot.holders.empty() && has_copy && !balances) give(slot, slot.claims.front().member);
     }
     for (Slot& slot : slots_)
       if (slot.holders.empty()) give(slot, loads_.best_for({}));
@@ -218,7 +227,8 @@ class StickyPlanner {
   // In this order, a member that has too many tasks keeps some of each subtopology.
   std::vector<Slot*> by_partition_;
   std::vector<Tasks> out_;
-  bool has_idle_member_ = false;
+  bool has_idle_member_ = false;  // without an active task
+  bool has_new_member_ = false;   // without any task
 };
 
 }  // namespace

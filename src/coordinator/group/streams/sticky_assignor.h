@@ -1,8 +1,8 @@
 // The sticky task assignor of streams groups.
 //
 // Invariants
-//   TA1  each task is active on exactly one member. While a member has no active task, the members' numbers of them differ by at
-//        most one. Otherwise a stateful task that has a copy does not go to a member without its state
+//   TA1  each task is active on exactly one member. The members' numbers of them differ by at most one if a member has no task, or
+//        has no active one and none has failed. Otherwise a stateful task that has a copy does not go to a member without its state
 //   TA2  a stateful task has min(standby_replicas, processes - 1) standby copies
 //   TA3  no process has two copies of a task
 // Within these, a task stays where it is, or goes to a member that has its state.

@@ -211,5 +211,14 @@ TEST(StickyTaskAssignor, AFailoverPromotesTheStandbyTasks) {
   }
 }
 
+TEST(StickyTaskAssignor, AFailoverPassesOverAnIdleMemberWithoutTheState) {
+  Tasks busy, idle;
+  busy[{"0", 0}].role = Role::kActive;
+  busy[{"0", 1}].role = Role::kStandby;
+  idle[{"0", 0}].role = Role::kStandby;
+  const std::vector<Tasks> after = assign_tasks({{"0", {2, true}}}, {{"p", {}, &busy}, {"q", {}, &idle}}, 1);
+  EXPECT_TRUE(has_copy(after[0], {"0", 1}, Role::kActive));
+}
+
 }  // namespace
 }  // namespace moldau::streams::test
