@@ -1,6 +1,7 @@
 // The memory that all reads of records share, because they run inside the broker. Any thread may use it.
 //
-// A read holds one round of fetches and one page.
+// A read holds one round of fetches, one page and one small batch: 9 MiB. One at a time also holds a large record, and one its
+// decoding: 16 MiB each.
 #pragma once
 #include <condition_variable>
 #include <mutex>

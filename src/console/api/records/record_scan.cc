@@ -1,12 +1,15 @@
 #include "console/api/records/record_scan.h"
 
 #include <fmt/format.h>
+#include <mutex>
 
 namespace moldau::console {
 namespace {
 
 constexpr int32_t kMinPartitionFetchBytes = 16 << 10;
 constexpr int32_t kMaxFirstFetchBytes = 256 << 10;
+// When decompressed. Of all reads, only one at a time holds a larger batch.
+constexpr int64_t kMaxSmallBatchBytes = 1 << 20;
 
 // RecordLimits do not apply to the compressed messages of formats 0 and 1. Returns at most a little more than `limit`.
 int64_t legacy_decompressed_size(Bytes message, int64_t limit) {
@@ -31,6 +34,16 @@ int64_t legacy_decompressed_size(Bytes message, int64_t limit) {
   return size;
 }
 
+RecordLimits reader_limits(const SearchLimits& limits, int64_t max_bytes) {
+  return {.record_bytes = static_cast<int32_t>(std::min<int64_t>(limits.record_bytes, max_bytes)),
+          .batch_bytes_floor = std::min(limits.batch_bytes, max_bytes),
+          .batch_ratio = 1};
+}
+
+bool is_too_large(RecordFault fault) {
+  return fault == RecordFault::kExpands || fault == RecordFault::kTooLarge;
+}
+
 std::string_view read_failure_text(ErrorCode error) {
   switch (error) {
     case ErrorCode::kLeaderNotAvailable: return "there is no leader";
@@ -51,8 +64,7 @@ RecordScan::RecordScan(RecordSource& source, const RecordQuery& query, const Sea
       limits_(limits),
       deadline_(source.now() + limits.time),
       page_(keep, query.limit, query.presentation),
-      reader_(
-          {.record_bytes = limits.record_bytes, .batch_bytes_floor = limits.batch_bytes, .batch_ratio = 1}) {}
+      reader_(reader_limits(limits, kMaxSmallBatchBytes)) {}
 
 bool RecordScan::may_read() const {
   return !limits_apply_ || (decoded_bytes_ < limits_.decoded_bytes && source_.now() < deadline_);
@@ -92,17 +104,24 @@ void RecordScan::read(const NextBatch& batch, Range range,
     if (record_contains(record, query_.filter, query_.presentation)) page_.offer(range.partition, record);
     return Visit::kNext;
   };
-  const bool is_huge = batch.what == BatchFound::kOldMagic &&
-                       legacy_decompressed_size(batch.bytes, limits_.record_bytes) > limits_.record_bytes;
-  const RecordFault fault =
-      is_huge ? RecordFault::kExpands : reader_.for_each_stored(batch.bytes, take).fault;
+  const int64_t legacy_size =
+      batch.what == BatchFound::kOldMagic ? legacy_decompressed_size(batch.bytes, limits_.record_bytes) : 0;
+  RecordFault fault = RecordFault::kExpands;
+  if (legacy_size <= limits_.record_bytes) {
+    if (legacy_size <= kMaxSmallBatchBytes) fault = reader_.for_each_stored(batch.bytes, take).fault;
+    if (is_too_large(fault)) {
+      static std::mutex turn;
+      const std::lock_guard lock(turn);
+      fault =
+          RecordReader(reader_limits(limits_, limits_.batch_bytes)).for_each_stored(batch.bytes, take).fault;
+    }
+  }
   if (fault == RecordFault::kNone) return;
   decoded_bytes_ += limits_.record_bytes;
   if (range.first > range.last) return;
-  const bool is_too_large = fault == RecordFault::kExpands || fault == RecordFault::kTooLarge;
   warnings_.add(fmt::format("Offsets {} to {} of partition {} were skipped, because their batch {}.",
                             range.first, range.last, range.partition,
-                            is_too_large ? "is too large when it is decompressed" : "is corrupt"));
+                            is_too_large(fault) ? "is too large when it is decompressed" : "is corrupt"));
 }
 
 // The header may be what is corrupt, so its last offset counts only if its record count agrees.
