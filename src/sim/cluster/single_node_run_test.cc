@@ -16,9 +16,9 @@ std::string joined(const std::vector<std::string>& lines) {
   return out;
 }
 
-TEST(SingleNodeRun, NothingThatWasPromisedIsLost) {
+void expect_clean_runs(uint64_t default_seeds) {
   std::map<std::string, int64_t> counters;
-  const uint64_t seeds = test::number_in("MOLDAU_SEEDS", 100);
+  const uint64_t seeds = test::number_in("MOLDAU_SEEDS", default_seeds);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const RunResult result = run_single_node({.seed = seed});
     ASSERT_TRUE(result.violations.empty()) << "./dev sim SEED=" << seed << "\n" << joined(result.violations);
@@ -31,6 +31,14 @@ TEST(SingleNodeRun, NothingThatWasPromisedIsLost) {
                            "stop while starting", "acknowledged", "commits", "generations"}) {
     EXPECT_GT(counters[name], 0) << name;
   }
+}
+
+TEST(SingleNodeRun, NothingThatWasPromisedIsLost) {
+  expect_clean_runs(20);
+}
+
+TEST(SlowSingleNodeRun, NothingIsLostAndEveryRareEventIsMet) {
+  expect_clean_runs(100);
 }
 
 // A run, and every event of it: if two differ, the first event that does says more than two hashes.

@@ -16,7 +16,7 @@ namespace moldau::sim {
 namespace {
 
 constexpr uint64_t kSeeds = kSeedsOfLongRun;
-constexpr uint64_t kQuickSeeds = 200;
+constexpr uint64_t kQuickSeeds = 120;
 
 void expect_equal_traces(uint64_t first, uint64_t count) {
   count = std::min<uint64_t>(count, test::number_in("MOLDAU_SEEDS", count));
@@ -25,11 +25,11 @@ void expect_equal_traces(uint64_t first, uint64_t count) {
 }
 
 TEST(ClusterRunTest, equal_seeds_give_equal_traces) {
-  expect_equal_traces(1, 10);
+  expect_equal_traces(1, 4);
 }
 
 TEST(SlowClusterRunTest, EqualSeedsGiveEqualTraces) {
-  expect_equal_traces(11, 40);
+  expect_equal_traces(5, 46);
 }
 
 // Runs the seeds on all cores and expects no violation.
