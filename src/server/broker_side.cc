@@ -173,8 +173,9 @@ void BrokerSide::build_partitions() {
     };
     host.on_room = [this](const TopicPartition& id) { home_.post([this, id] { assignment_->on_room(id); }); };
   }
-  disks_ = std::make_unique<BrokerDisks>(
-      BrokerDisks::Parts{home_, parts_.disks, *directories_, *partitions_, *assignment_});
+  disks_ = std::make_unique<BrokerDisks>(BrokerDisks::Parts{home_, parts_.disks, *directories_, *partitions_,
+                                                            *assignment_, parts_.follower.images(),
+                                                            options_.node_id});
   build_share_state();
   build_share_delivery();
   groups_ = std::make_unique<GroupCoordinator>(

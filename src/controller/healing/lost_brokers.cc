@@ -41,6 +41,7 @@ std::optional<Move> replacement(const Pass& pass, const TopicPartition& which) {
     if (move.target[place] != move.original[place] || !survey.broker(move.original[place]).lost) continue;
     const auto chosen = survey.loads().choose(move.target, place, [&](int32_t id) -> std::optional<int> {
       if (!survey.broker(id).accepts || replicas.contains(BrokerId(id))) return std::nullopt;
+      if (pass.memory.stuck_at.contains({which, BrokerId(id)})) return std::nullopt;
       const Space space = survey.space_with(id, which);
       if (space > Space::kFilling) return std::nullopt;
       return (space == Space::kFilling ? 2 : 0) + (survey.shares_rack(move.target, place, id) ? 1 : 0);

@@ -13,6 +13,13 @@ namespace moldau::healing {
 using Disk = BrokerSessions::Disk;
 
 struct Memory {
+  using NewReplica = std::pair<TopicPartition, BrokerId>;
+  struct Progress {
+    std::optional<int64_t> bytes;
+    BrokerId leader = kNoBroker;
+    Instant since{};
+  };
+
   // A registration changed; null: there is none.
   void note_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after,
                    Instant now) {
@@ -24,6 +31,8 @@ struct Memory {
   std::map<int32_t, Instant> changed_at;         // when a broker was last fenced or unfenced
   std::map<int32_t, Instant> relieved_at;        // when a move last freed space on a broker
   std::map<TopicPartition, Instant> held_since;  // a user or a full disk has ended the partition's move
+  std::map<NewReplica, Progress> progress;
+  std::map<NewReplica, Instant> stuck_at;  // its move was cancelled, because it did not grow
   bool too_many_down = false;
   std::optional<Instant> recovered_at;  // when too_many_down ended
 };

@@ -339,6 +339,24 @@ TEST_F(HealingTest, AReplacedBrokerGetsItsShareWhenItReturns) {
   EXPECT_EQ(count_on(3), 2U);
 }
 
+TEST_F(HealingTest, AMoveWithoutProgressGetsAnotherTarget) {
+  begin_slow_move();
+  wait(1h);
+  EXPECT_EQ(count_on(4), 1U) << "its size is unknown";
+  int64_t copied = 0;
+  healer_->disk_of = [&](BrokerId /*id*/) {
+    return Disk{.largest = {{c_.image().topic("t")->id, 0, copied}}};
+  };
+  for (; copied < 5; ++copied) wait(4min);
+  EXPECT_EQ(count_on(4), 1U);
+  wait(6min);
+  EXPECT_EQ(count_on(4), 0U);
+  EXPECT_EQ(count_on(5), 1U);
+  configure(c_, "throttle.rate", "1024");
+  wait(1h);
+  EXPECT_EQ(count_on(5), 1U) << "one fetch may take that long";
+}
+
 TEST_F(HealingTest, ALostBrokerTakesTheSlotOfAnotherMove) {
   configure(c_, "max.moves", "1");
   begin_with(c_, 3, {{1}, {1}, {1}, {2, 3}});

@@ -1,5 +1,6 @@
 // Forgets the moves that have ended, and cancels those that cannot end or have lost their reason.
 #include "controller/healing/pass.h"
+#include "controller/healing/progress.h"
 
 namespace moldau::healing {
 namespace {
@@ -31,6 +32,11 @@ void review_replacement(Pass& pass, const TopicPartition& which, const Move& mov
   if (target.down && target.settled) return pass.revert(which, place, "that broker is down");
   if (replaces_lost && p.isr.contains(from))
     return pass.revert(which, place, "the lost broker is in sync again");
+  if (!p.is_member(to) && is_stuck(pass, which, to)) {
+    pass.memory.stuck_at[{which, to}] = pass.deadlines.now();
+    if (!replaces_lost) pass.memory.held_since[which] = pass.deadlines.now();
+    return pass.revert(which, place, "its replica makes no progress");
+  }
   if (target.down) return;
   if (pass.view.is_degraded(to) &&
       pass.deadlines.has_passed(pass.view.degraded->find(to)->since + pass.settings.settle_time()) &&
@@ -59,6 +65,14 @@ void review_moves(Pass& pass) {
   }
   std::erase_if(pass.memory.held_since, [&](const auto& entry) {
     return pass.deadlines.has_passed(entry.second + pass.settings.delay);
+  });
+  std::erase_if(pass.memory.stuck_at, [&](const auto& entry) {
+    return pass.deadlines.has_passed(entry.second + pass.settings.delay);
+  });
+  std::erase_if(pass.memory.progress, [&](const auto& entry) {
+    const auto move = pass.journal.moves.find(entry.first.first);
+    return move == pass.journal.moves.end() ||
+           std::ranges::count(move->second.target, entry.first.second.value) == 0;
   });
   std::erase_if(pass.memory.relieved_at, [&](const auto& entry) {
     return pass.deadlines.has_passed(entry.second + pass.settings.settle_time());

@@ -9,7 +9,7 @@ namespace moldau::server {
 namespace {
 
 constexpr Duration kSizeSurveyInterval = std::chrono::seconds(30);
-constexpr ptrdiff_t kMaxReportedReplicas = 32;
+constexpr ptrdiff_t kMaxReportedReplicas = 32, kMaxReportedNewReplicas = 200;
 
 bool is_stored_in(const Partition& partition, std::string_view directory) {
   return partition.has_log() && partition.log().root_directory() == directory;
@@ -91,7 +91,13 @@ void BrokerDisks::on_surveyed(size_t root, const std::vector<ReplicaSizes>& lane
   p_.monitor.set_contents(p_.directories.root(root).root(), std::ssize(all), bytes);
   const auto end = all.begin() + std::min(std::ssize(all), kMaxReportedReplicas);
   std::ranges::partial_sort(all, end, std::greater(), &ReplicaSizes::value_type::size_bytes);
-  surveys_[root].largest.assign(all.begin(), end);
+  // Healing watches the progress of its moves.
+  const ClusterImage& image = p_.images.current(p_.lane);
+  const auto end_of_new = std::partition(end, all.end(), [&](const auto& replica) {
+    const PartitionRegistration* p = image.partition({replica.topic_id, PartitionId(replica.partition)});
+    return p && p->adding_replicas.contains(p_.self);
+  });
+  surveys_[root].largest.assign(all.begin(), end + std::min(end_of_new - end, kMaxReportedNewReplicas));
   surveys_[root].running = false;
 }
 

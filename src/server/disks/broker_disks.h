@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "ports/images.h"
 #include "protocol/messages/broker_heartbeat.h"
 #include "replication/driver/assignment.h"
 #include "server/disks/disk_monitor.h"
@@ -19,6 +20,8 @@ class BrokerDisks {
     DataDirectories& directories;
     Partitions& partitions;
     Assignment& assignment;
+    const ports::ImagesPort& images;
+    BrokerId self;
   };
   // Before any partition is there.
   explicit BrokerDisks(const Parts& parts);
