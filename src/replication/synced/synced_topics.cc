@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "config/value.h"
 #include "metadata/topic_traits.h"
 #include "replication/logs/hosted_logs.h"
 #include "replication/partition/lane_walk.h"
@@ -49,6 +50,13 @@ void set_flush_messages(Partitions& partitions, const std::map<Uuid, int64_t>& b
     PartitionLane& lane = partitions.lane(i);
     lane.lane().run([&lane, by_topic] { set_flush_messages(lane, by_topic); });
   }
+}
+
+// A share group forgets a job once its dead letter is acknowledged.
+bool keeps_dead_letters(const ClusterImage& image, std::string_view topic) {
+  const std::string* opt_in = image.config(ConfigType::kTopic, topic, "errors.deadletterqueue.group.enable");
+  return opt_in && config::parse_boolean(*opt_in).value_or(false) &&
+         !image.config(ConfigType::kTopic, topic, "flush.messages");
 }
 
 }  // namespace
@@ -97,8 +105,9 @@ void SyncedTopics::set_incarnation(const Uuid& incarnation) {
 void SyncedTopics::review_topic(const Uuid& id) {
   const TopicImage* topic = image_->topic(id);
   synced_data_.erase(id);
-  if (topic && (follows_data(topic->name) || p_.configured(*image_, topic->name).log.flush_messages <= 1)) {
-    if (!topic_traits(topic->name).is_system) synced_data_.insert(id);
+  const bool is_asked = topic && p_.configured(*image_, topic->name).log.flush_messages <= 1;
+  if (is_asked || (topic && (follows_data(topic->name) || keeps_dead_letters(*image_, topic->name)))) {
+    if (is_asked && !topic_traits(topic->name).is_system) synced_data_.insert(id);
     changed_ |= configured_.insert(id).second;
     held_.insert(id);
   } else {
