@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/simulation_hooks.h"
+#include "metadata/topic_names.h"
 
 namespace moldau::share_state {
 namespace {
@@ -12,10 +13,19 @@ constexpr size_t kColdSnapshotsPerTask = 200;
 constexpr Duration kColdSnapshotPause = std::chrono::milliseconds(1);
 constexpr Duration kStateRemovalRetry = std::chrono::seconds(5);
 
+// In this leader epoch, and over another replica. An only replica has synced each first position.
+bool was_elected_uncleanly(const ClusterImage& image, PartitionId index) {
+  const TopicImage* topic = image.topic(kShareGroupStateTopic);
+  const PartitionRegistration* p = topic ? image.partition({topic->id, index}) : nullptr;
+  return p && !p->may_truncate.empty() && p->recovery_state != LeaderRecoveryState::kRecovered;
+}
+
 }  // namespace
 
 void HostedStates::execute(ShardOperation& operation, ShareStateAction action, const SharePartitionKey& key,
                            const ShareState& given, ShardReply<ShareState> reply) {
+  if (const ErrorCode error = restart_if_doubted(operation, key); error != ErrorCode::kNone)
+    return operation.respond<ShareState>(std::move(reply), fail(storing_error(error)));
   const PartitionRegistration* partition = image_->partition(key.partition);
   // With an older leader epoch, the leader would conclude that its log has lost the records before the new start offset.
   std::optional<ShareState> reset;
@@ -79,7 +89,26 @@ void HostedStates::after_change(ShardOperation& operation) {
 // The image has this leader's election, and so every topic that an earlier leader knew. A missing topic is deleted.
 void HostedStates::on_loaded(ShardOperation& operation, const ImageChange& change) {
   image_ = change.image;
+  if (was_elected_uncleanly(*image_, partition_))
+    for (const auto& [key, entry] : shard_.entries())
+      if (entry.state.start_offset < Offset(0)) doubted_.insert(key);
+  for (const SharePartitionKey& key : std::set(doubted_)) restart_if_doubted(operation, key);
   remove_deleted_topics(operation);
+}
+
+// The leader would choose the first position again, and `latest` would skip the waiting jobs.
+ErrorCode HostedStates::restart_if_doubted(ShardOperation& operation, const SharePartitionKey& key) {
+  if (!doubted_.contains(key)) return ErrorCode::kNone;
+  ErrorCode error = ErrorCode::kNone;
+  if (const auto at = shard_.entries().find(key); at != shard_.entries().end()) {
+    const ShareState first{at->second.state.state_epoch, at->second.state.leader_epoch, Offset(0), 0};
+    if (auto plan = shard_.plan(ShareStateAction::kWrite, key, first, {operation.now().wall_ms}))
+      error = store(operation, {std::move(*plan->record)});
+    operation.when_durable([](ErrorCode /*error*/) {});
+    unsynced_[key] = ++sync_requests_;
+  }
+  if (error == ErrorCode::kNone) doubted_.erase(key);
+  return error;
 }
 
 void HostedStates::on_image(ShardOperation& operation, const ImageChange& change) {

@@ -7,6 +7,7 @@
 // Owner: the partition's lane.
 #pragma once
 #include <memory>
+#include <set>
 
 #include "coordinator/runtime/shard.h"
 #include "coordinator/share/state_shard.h"
@@ -31,8 +32,8 @@ struct alignas(64) StateCounts {
 
 class HostedStates final : public Shard {
  public:
-  HostedStates(const SnapshotOptions& options, StateCounts& counts)
-      : options_(options), counts_(counts), shard_(options.updates_per_snapshot) {}
+  HostedStates(const SnapshotOptions& options, StateCounts& counts, PartitionId partition)
+      : partition_(partition), options_(options), counts_(counts), shard_(options.updates_per_snapshot) {}
 
   void execute(ShardOperation& operation, ShareStateAction action, const SharePartitionKey& key,
                const ShareState& given, ShardReply<ShareState> reply);
@@ -49,10 +50,12 @@ class HostedStates final : public Shard {
  private:
   ErrorCode store(ShardOperation& operation, std::vector<CoordinatorRecord> records);
   void after_change(ShardOperation& operation);
+  ErrorCode restart_if_doubted(ShardOperation& operation, const SharePartitionKey& key);
   void remove_deleted_topics(ShardOperation& operation);
   void write_cold_snapshots(ShardOperation& operation);
   void prune(ShardOperation& operation);
 
+  const PartitionId partition_;
   const SnapshotOptions options_;
   StateCounts& counts_;
   StateShard shard_;
@@ -61,6 +64,7 @@ class HostedStates final : public Shard {
   Offset cold_before_{0};                           // the log end offset when cold_at_ was set
   std::optional<Offset> log_start_;                 // empty until a record is replayed
   std::map<SharePartitionKey, uint64_t> unsynced_;  // with the number of their latest request
+  std::set<SharePartitionKey> doubted_;             // the log may have lost their first position
   uint64_t sync_requests_ = 0;
   bool pruning_ = false;
   int64_t counted_partitions_ = 0;  // this shard's part of counts_.partitions

@@ -13,7 +13,7 @@ Coordinator::Coordinator(io::Runtime& runtime, Partitions& partitions, BrokerId 
                "then",
                options.log},
               [this, snapshots = options.snapshots](const ShardIdentity& identity) {
-                return std::make_unique<HostedStates>(snapshots, counts_[identity.lane]);
+                return std::make_unique<HostedStates>(snapshots, counts_[identity.lane], identity.partition);
               }) {}
 
 void Coordinator::execute(io::Lane& from, ShareStateRequest request, Done done) {
