@@ -252,6 +252,10 @@ Effects StatePlanner::finish(const std::string& group, const StateChange& change
     std::erase_if(state.initializing, is_done);
   }
   Draft draft(*stored);
+  // SG3 must also hold for the next coordinator, if the group has kept a state that it found.
+  if (result.failed.empty() && result.fencing_epoch > stored->epoch &&
+      result.fencing_epoch < std::numeric_limits<int32_t>::max())
+    draft.set_epoch(result.fencing_epoch, stored->metadata_hash);
   draft.set_state(std::move(state), *image_);
   Effects out = draft.take_effects();
   out.then = [this, stored, complete = result.failed.empty()](ErrorCode error, Moment at) {
