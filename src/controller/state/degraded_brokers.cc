@@ -41,7 +41,13 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
     broker.verdict = Verdict{std::move(cause), broker.verdict ? broker.verdict->since : now, now};
   } else if (broker.verdict) {
     broker.verdict->is_held = true;
-    if (now - broker.verdict->confirmed < Backoff{hold_, kRelapseTime, 0}.delay(broker.relapses, now))
+    // It was only the first to report a leader that others cannot reach either.
+    const bool was_right = std::ranges::any_of(broker.silent, [&](const auto& silent) {
+      const BrokerId leader(silent.broker_id);
+      return find(leader) && std::ranges::count(witnesses_against(leader, now), id.value) > 0;
+    });
+    if (!was_right &&
+        now - broker.verdict->confirmed < Backoff{hold_, kRelapseTime, 0}.delay(broker.relapses, now))
       return false;
     broker.verdict.reset();
     broker.recovered = now;
@@ -66,8 +72,10 @@ std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
     const auto at = brokers_.find(BrokerId(silent.broker_id));
     if (silent.silent_ms < to_ms(deadline) || at == brokers_.end()) continue;
     const Broker& leader = at->second;
+    const auto accusers = witnesses_against(at->first, now);
     const auto agrees = [&](const auto& other) {
-      return other.first != id && other.second.heard > now - deadline && !other.second.verdict &&
+      return other.first != id && other.second.heard > now - deadline &&
+             (!other.second.verdict || std::ranges::count(accusers, other.first.value) > 0) &&
              other.second.misses(at->first);
     };
     const bool has_more_trouble =
@@ -105,12 +113,12 @@ std::vector<int32_t> DegradedBrokers::witnesses_against(BrokerId id, Instant now
   const Duration deadline = degraded_deadline();
   std::vector<int32_t> witnesses;
   for (const auto& [other, broker] : brokers_) {
-    const bool is_credible =
-        broker.heard > now - deadline && !broker.stalled_at && !broker.verdict && broker.silent.size() == 1;
+    const bool is_credible = broker.heard > now - deadline && !broker.stalled_at && broker.silent.size() == 1;
     if (is_credible && broker.silent.front().broker_id == id.value &&
         broker.silent.front().silent_ms >= to_ms(deadline))
       witnesses.push_back(other.value);
   }
+  if (witnesses.size() == 1 && find(BrokerId(witnesses.front()))) return {};
   return witnesses;
 }
 

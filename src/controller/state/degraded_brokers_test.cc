@@ -118,6 +118,17 @@ TEST_F(DegradedBrokersTest, TheFirstOfTwoWitnessesIsNotBlamed) {
   EXPECT_FALSE(is_degraded(2));
 }
 
+TEST_F(DegradedBrokersTest, ALateSecondWitnessClearsTheFirst) {
+  beats[2].silent_leaders = {{1, 9000}};
+  beats[4].reached_leaders = {1};
+  run_for(7s);
+  ASSERT_TRUE(is_degraded(2));
+  beats[3].silent_leaders = {{1, 9000}};
+  run_for(10s);
+  EXPECT_TRUE(is_degraded(1));
+  EXPECT_TRUE(brokers.is_sound(BrokerId(2)) && brokers.is_sound(BrokerId(3)));
+}
+
 TEST(BrokerSessions, AWitnessShortensOnlyAnInheritedSessionAndByHalfAtMost) {
   const BrokerId id(1);
   const Instant failover = Instant() + 100s;
