@@ -16,6 +16,10 @@ std::string identity_label(std::string_view text) {
   return escape_controls(text.substr(0, kMaxIdentityBytes));
 }
 
+bool is_of_partition(const SeriesKey& key) {
+  return std::ranges::any_of(key.labels, [](const auto& label) { return label.first == "partition"; });
+}
+
 }  // namespace
 
 void ClientInstances::drop_series(Instance& instance) {
@@ -112,10 +116,16 @@ void ClientInstances::store(Instant now, const ClientIdentity& client, PushedMet
   }
   drop_series(instance);
   const size_t allowed = std::min(kMaxClientSeries, limits_.max_series - series_);
-  while (!pushed.points.empty() && next.values.size() < allowed) {
-    auto added = pushed.points.extract(pushed.points.begin());
-    next.values.emplace(std::move(added.key()), ClientSeries::Value{added.mapped(), instance.expires});
-  }
+  const auto add = [&](size_t limit, bool of_partitions) {
+    std::erase_if(pushed.points, [&](const auto& point) {
+      if (next.values.size() >= limit || is_of_partition(point.first) != of_partitions) return false;
+      return next.values.emplace(point.first, ClientSeries::Value{point.second, instance.expires}).second;
+    });
+  };
+  add(allowed, false);
+  // The last quarter is for the totals of later clients.
+  const size_t for_partitions = limits_.max_series - (limits_.max_series / 4);
+  add(std::min(allowed, for_partitions - std::min(for_partitions, series_)), true);
   dropped_points_ += pushed.points.size();
   series_ += next.values.size();
   ASSERT(series_ <= limits_.max_series, "T1: series are bounded");

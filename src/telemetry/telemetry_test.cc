@@ -102,6 +102,20 @@ TEST_F(Telemetry, MatchingSubscriptionsAreMergedAndReplaceTheBuiltInOne) {
   EXPECT_EQ(subscriptions.of(client(11)).metrics, Prefixes{});
 }
 
+TEST_F(Telemetry, PartitionsLeaveRoomForTheTotalsOfLaterClients) {
+  ClientInstances eight{subscriptions, {.max_series = 8}};
+  PushedMetrics pushed;
+  pushed.points[{"total", {}}] = {};
+  for (int i = 0; i < 10; ++i) pushed.points[{"lag", {{"partition", std::to_string(i)}}}] = {};
+  for (const int id : {1, 2, 3}) {
+    ASSERT_TRUE(eight.subscribe(now, client(id)));
+    eight.store(now, client(id), pushed);
+  }
+  const TelemetrySample sample = eight.sample(now);
+  ASSERT_EQ(sample.clients.size(), 3U);
+  for (const auto& each : sample.clients) EXPECT_TRUE(each->values.contains({"total", {}}));
+}
+
 TEST_F(Telemetry, ThrottlingEndsWithTheIntervalTheConnectionOrAChange) {
   EXPECT_TRUE(instances.subscribe(now, client()));
   EXPECT_FALSE(instances.subscribe(now, client()));
