@@ -20,7 +20,7 @@ inline Status make_room_for_input(std::string& text, size_t more) {
   const size_t needed = text.size() + more;
   if (needed <= text.capacity() || needed <= kLargestRequest / 16) return {};
   if (needed > kLargestRequest) {  // the allocator aborts if reserve() fails
-    void* trial = ::operator new(kMaxInputBytes + more, std::nothrow);
+    void* trial = ::operator new(kMaxInputBytes, std::nothrow);
     if (!trial) return invalid_request("out of memory: the input is larger than 100 MiB");
     ::operator delete(trial);
   }
