@@ -20,6 +20,7 @@ Leader::Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term,
       brokers_(brokers),
       rules_(rules),
       term_(std::move(term)),
+      elected_at_(now),
       epoch_start_(log_end),
       log_end_(log_end),
       high_watermark_(std::min(high_watermark, log_end)),
@@ -55,6 +56,7 @@ bool Leader::change(Term term, Instant now) {
   set_replicas();
   on_isr_changed();
   if (elected_again) {
+    elected_at_ = now;
     epoch_start_ = log_end_;
     for (FollowerState& follower : followers_) follower.on_new_epoch(log_end_, in_isr(follower.id), now);
   }
@@ -248,7 +250,10 @@ std::optional<IsrChange> Leader::shrink(Instant now) {
     if (id == self_ || (follower && follower->is_caught_up(log_end_, now, rules_.max_lag)))
       stay.push_back(id);
   }
-  if (stay.size() == term_.isr.size()) return std::nullopt;
+  // Below the min ISR, a coordinator cannot store what it concludes from the mark.
+  const bool has_recovered =
+      term_.recovering && durable_ && has_min_isr() && now - elected_at_ >= rules_.max_lag / 2;
+  if (stay.size() == term_.isr.size() && !has_recovered) return std::nullopt;
   return propose(std::move(stay), std::nullopt);
 }
 
@@ -312,6 +317,7 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
   pending_.reset();
   on_isr_changed();
   term_.isr = answer.isr;
+  term_.recovering = false;
   term_.partition_epoch = answer.partition_epoch;
   effect.changed = true;
   effect.high_watermark_rose = raise_high_watermark(now);

@@ -125,7 +125,8 @@ class Leader {
   void on_rest(BrokerId replica, Instant when);
   // Another replica could have been elected, and no follower has fetched after `since`.
   bool is_deserted(Instant since) const;
-  // Now and then (half of max_lag): who hasn't kept up leaves.
+  // Now and then (half of max_lag): who hasn't kept up leaves. A recovering leader that nobody has joined reports that it has
+  // recovered, late enough for a coordinator to have seen the mark.
   std::optional<IsrChange> shrink(Instant now);
 
   // ---- quorum acknowledgements
@@ -186,6 +187,7 @@ class Leader {
   std::optional<PartitionEpoch> awaited_;  // H5
   SlackProposer proposer_;
   uint64_t last_number_ = 0;
+  Instant elected_at_;
   Offset epoch_start_;
   Offset log_end_;
   Offset high_watermark_;

@@ -23,6 +23,7 @@ struct LeaderTerm {
   // Replicas that the controller would not add to the ISR: their broker is not active, or their log directory is offline.
   // This can change without a new partition epoch.
   std::vector<BrokerId> offline = {};
+  bool recovering = false;  // after an unclean election; any accepted proposal ends it
 };
 
 inline bool lists(std::span<const BrokerId> ids, BrokerId id) {

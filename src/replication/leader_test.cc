@@ -39,6 +39,22 @@ TEST(Leader, MinIsrCountsNoMoreReplicasThanThereAre) {
   EXPECT_TRUE(leader({b1, b2, b3}, {b1, b3}, 0, 0, 2).has_min_isr());
 }
 
+TEST(Leader, ALoneLeaderReportsOnceThatItHasRecovered) {
+  LeaderTerm term{LeaderEpoch(3), PartitionEpoch(1), {b1, b2}, {b1}};
+  term.recovering = true;
+  Leader it(b1, kNobody, {}, term, Offset(0), Offset(0), kNow);
+  EXPECT_FALSE(it.shrink(kNow));
+  const Instant later = kNow + std::chrono::seconds(15);
+  it.set_rules({.min_insync_replicas = 2});
+  EXPECT_FALSE(it.shrink(later));
+  it.set_rules({});
+  const IsrChange change = it.shrink(later).value();
+  EXPECT_EQ(change.isr, std::vector{IsrMember{b1}});
+  it.on_answer(change.number, {ErrorCode::kNone, LeaderEpoch(3), PartitionEpoch(2), {b1}}, later);
+  it.change(term, later);  // the metadata is behind the response
+  EXPECT_FALSE(it.shrink(later));
+}
+
 class Brokers final : public BrokerView {
  public:
   std::optional<BrokerStanding> standing(BrokerId) const override { return broker; }

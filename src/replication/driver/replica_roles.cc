@@ -26,7 +26,8 @@ Leader::Term term_of(const PartitionRegistration& partition) {
                     .hand_over = partition.hand_over,
                     .reassigning = partition.is_reassigning(),
                     .adding = broker_ids(partition.adding_replicas),
-                    .removing = broker_ids(partition.removing_replicas)};
+                    .removing = broker_ids(partition.removing_replicas),
+                    .recovering = partition.recovery_state == LeaderRecoveryState::kRecovering};
   if (partition.slack == 0) return term;
   term.other_members = broker_ids(partition.elr);
   for (const int32_t id : partition.last_known_elr.raw()) term.other_members.emplace_back(id);
@@ -72,7 +73,6 @@ struct ReplicaRoles::Role {
   std::vector<BrokerId> given_up = {};
   bool clean_member = false;  // of the ISR or the ELR
   bool recreated = false;
-  bool elected_uncleanly = false;
 };
 
 struct ReplicaRoles::Taken {
@@ -109,7 +109,6 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
   }
   if (is_restoring(image, image.topic(id.topic_id)->name)) role.leader = kNoBroker;
   if (role.leader == p_.self) {
-    role.elected_uncleanly = partition.recovery_state == LeaderRecoveryState::kRecovering;
     role.given_up = broker_ids(partition.may_truncate);
     role.term.offline = replicas_that_cannot_join(image, partition);
     return role;
@@ -183,8 +182,8 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     PartitionDefence& defence = partition->role().defence();
     continuity.observe({role.term.epoch, role.term.partition_epoch, lists(role.term.adding, p_.self),
                         role.member, role.clean_member});
-    const bool continues = role.leader == p_.self &&
-                           partition->continuation().is_needed(role.term.epoch, role.elected_uncleanly);
+    const bool continues =
+        role.leader == p_.self && partition->continuation().is_needed(role.term.epoch, role.term.recovering);
     if (continues) {
       role.leader = kNoBroker;
       role.fetches = false;
