@@ -7,13 +7,6 @@
 #include "base/assert.h"
 
 namespace moldau::healing {
-namespace {
-
-bool has_recovered_leader(const PartitionRegistration& p) {
-  return p.has_leader() && p.recovery_state == LeaderRecoveryState::kRecovered;
-}
-
-}  // namespace
 
 Pass::Pass(const ControllerView& cluster, Memory& term_memory, Instant now)
     : view(cluster),
@@ -32,7 +25,7 @@ bool Pass::is_excluded(const TopicPartition& which) const {
 std::string_view Pass::obstacle(const TopicPartition& which) const {
   const PartitionRegistration& p = partition(which);
   if (is_excluded(which)) return "the topic is in auto.heal.excluded.topics";
-  if (!has_recovered_leader(p)) return "there is no leader to copy from";
+  if (!p.has_leader()) return "there is no leader to copy from";
   if (changed_.contains(which)) return "the move was just changed";
   if (p.is_reassigning() && !journal.moves.contains(which)) return "a user's reassignment is running";
   if (memory.held_since.contains(which)) return "a move was cancelled less than auto.heal.delay.ms ago";
@@ -57,7 +50,7 @@ void Pass::revert(TopicPartition which, size_t place, std::string_view why) {
   Move move = journal.moves.at(which);
   const int32_t dropped = std::exchange(move.target[place], move.original[place]);
   const PartitionRegistration& p = partition(which);
-  if (dropped == move.original[place] || !has_recovered_leader(p) || p.is_member(BrokerId(dropped))) return;
+  if (dropped == move.original[place] || !p.has_leader() || p.is_member(BrokerId(dropped))) return;
   if (!assign(which, move)) return;
   log(which, fmt::format("cancelled the move to broker {}: {}", dropped, why));
   if (move.target != move.original) return;
@@ -69,7 +62,7 @@ bool Pass::assign(const TopicPartition& which, const Move& move) {
   const TopicImage& topic = *view.image.topic(which.topic_id);
   const PartitionRegistration& p = partition(which);
   const auto running = journal.moves.find(which);
-  ASSERT(has_recovered_leader(p), "H1: healing changes a partition without a leader");
+  ASSERT(p.has_leader(), "H1: healing changes a partition without a leader");
   ASSERT(p.is_reassigning() == (running != journal.moves.end()), "H4: healing changes a user's reassignment");
   PartitionTarget target = changes_.target(topic, which.partition, p);
   if (!target.acceptable(p.leader)) return false;  // the change would be an election too

@@ -2,7 +2,7 @@
 // one atomic plan. A move is an ordinary reassignment (KIP-455). Pure. See docs/operate/healing.md.
 //
 // Invariants
-//   H1  only a partition with a recovered leader is changed: otherwise any replica may hold the only complete log
+//   H1  only a partition with a leader is changed: otherwise any replica may hold the only complete log
 //   H2  an original replica leaves only when the reassignment completes, so when its replacement is in the ISR
 //   H3  a cancellation removes no replica that is in the ISR or eligible to lead
 //   H4  a user's reassignment is never changed

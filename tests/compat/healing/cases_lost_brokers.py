@@ -85,6 +85,18 @@ def auto_heal_outlasts_the_controller_and_its_first_target(context):
 
 
 @case(full=True)
+def auto_heal_copies_from_the_winner_of_an_unclean_election(context):
+    cluster = Cluster(context, ["moldau"] * 3, properties={"replica.lag.time.max.ms": "600000"}).start()  # it stays RECOVERING
+    topic = context.topic("t")
+    create(cluster, topic, [1, 2], configs={"min.insync.replicas": "1"})
+    cluster.brokers[2].stop()
+    cluster.brokers[1].stop()
+    moldau(cluster.brokers[2].start(), "elect", "unclean", topic)
+    configure(cluster, enable="true", delay_ms=300)
+    wait_for_replicas(cluster, topic, [3, 2])
+
+
+@case(full=True)
 def auto_heal_pauses_while_two_brokers_are_down(context):
     cluster = Cluster(context, ["moldau"] * 5).start()
     topic = context.topic("t")
