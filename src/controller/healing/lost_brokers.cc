@@ -25,6 +25,11 @@ std::vector<std::pair<size_t, TopicPartition>> by_urgency(const Pass& pass) {
   }
   std::ranges::sort(found);
   found.erase(std::unique(found.begin(), found.end()), found.end());
+  // Those whose move got stuck come last, or they could keep all slots.
+  std::ranges::stable_partition(found, [&stuck = pass.memory.stuck_at](const auto& entry) {
+    const auto at = stuck.lower_bound({entry.second, BrokerId(0)});
+    return at == stuck.end() || at->first.first != entry.second;
+  });
   return found;
 }
 
@@ -41,10 +46,11 @@ std::optional<Move> replacement(const Pass& pass, const TopicPartition& which) {
     if (move.target[place] != move.original[place] || !survey.broker(move.original[place]).lost) continue;
     const auto chosen = survey.loads().choose(move.target, place, [&](int32_t id) -> std::optional<int> {
       if (!survey.broker(id).accepts || replicas.contains(BrokerId(id))) return std::nullopt;
-      if (pass.memory.stuck_at.contains({which, BrokerId(id)})) return std::nullopt;
       const Space space = survey.space_with(id, which);
       if (space > Space::kFilling) return std::nullopt;
-      return (space == Space::kFilling ? 2 : 0) + (survey.shares_rack(move.target, place, id) ? 1 : 0);
+      const bool was_stuck = pass.memory.stuck_at.contains({which, BrokerId(id)});
+      return (was_stuck ? 4 : 0) + (space == Space::kFilling ? 2 : 0) +
+             (survey.shares_rack(move.target, place, id) ? 1 : 0);
     });
     if (!chosen) break;
     move.target[place] = *chosen;

@@ -357,6 +357,18 @@ TEST_F(HealingTest, AMoveWithoutProgressGetsAnotherTarget) {
   EXPECT_EQ(count_on(5), 1U) << "one fetch may take that long";
 }
 
+TEST_F(HealingTest, TheOnlySpareIsTriedAgain) {
+  configure(c_, "excluded.brokers", "5");
+  healer_->disk_of = [&](BrokerId /*id*/) {
+    const TopicImage* topic = c_.image().topic("t");
+    return topic ? Disk{.largest = {{topic->id, 0, 0}}} : Disk{};
+  };
+  begin_slow_move();
+  wait(6min);
+  EXPECT_EQ(healer_->memory.stuck_at.size(), 1U);
+  EXPECT_EQ(count_on(4), 1U);
+}
+
 TEST_F(HealingTest, ALostBrokerTakesTheSlotOfAnotherMove) {
   configure(c_, "max.moves", "1");
   begin_with(c_, 3, {{1}, {1}, {1}, {2, 3}});
