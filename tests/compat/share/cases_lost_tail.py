@@ -5,8 +5,9 @@ from harness.cases import case
 from harness.cluster import Cluster
 from harness.commands import moldau
 from harness.share_consumer import ACCEPT, ShareConsumer, create_share_group
-from harness.share_groups import offsets, reset
+from harness.share_groups import join, offsets, reset
 from harness.topics import append, create, create_on, create_unreplicated, topic_metadata
+from harness.waiting import wait_until
 
 
 @case(full=True)
@@ -40,6 +41,25 @@ def share_groups_receive_new_records_at_lost_offsets(context):
     stale.stop()
     stale.start()
     assert received("restart") == [2, 3, 4]
+
+
+@case(full=True)
+def share_first_positions_are_doubted_once_after_an_unclean_election(context):
+    cluster = Cluster(context, ["moldau"] * 3, "kafka", ONE_SHARD | {"replica.lag.time.max.ms": "4000"}).start()
+    stable, leader, stale = cluster.brokers.values()
+    for name, replicas in ("__consumer_offsets", [1]), ("jobs", [1]), ("__share_group_state", [2, 3]):
+        create(cluster, name, replicas, configs={"min.insync.replicas": "1", "unclean.leader.election.enable": "true"})
+    append(stable, "jobs", batch([b"old"]))
+    join(stable, "early", "jobs", 1)
+    stale.stop()
+    leader.stop()
+    stale.start()
+    assert offsets(stable, "early") == {("jobs", 0): (0, 1)}
+    wait_until(lambda: "__share_group_state-0: proposing the ISR 3" in stale.log.read_text(), 30, "the end of the recovery")
+    join(stable, "late", "jobs", 1)
+    stale.stop()
+    stale.start()
+    assert offsets(stable, "late") == {("jobs", 0): (-1, -1)}
 
 
 @case()

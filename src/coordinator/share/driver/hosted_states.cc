@@ -13,11 +13,11 @@ constexpr size_t kColdSnapshotsPerTask = 200;
 constexpr Duration kColdSnapshotPause = std::chrono::milliseconds(1);
 constexpr Duration kStateRemovalRetry = std::chrono::seconds(5);
 
-// In this leader epoch, and over another replica. An only replica has synced each first position.
+// Lately, and over another replica. An only replica has synced each first position.
 bool was_elected_uncleanly(const ClusterImage& image, PartitionId index) {
   const TopicImage* topic = image.topic(kShareGroupStateTopic);
   const PartitionRegistration* p = topic ? image.partition({topic->id, index}) : nullptr;
-  return p && !p->may_truncate.empty() && p->recovery_state != LeaderRecoveryState::kRecovered;
+  return p && p->replicas.size() > 1 && p->recovery_state != LeaderRecoveryState::kRecovered;
 }
 
 }  // namespace
@@ -92,8 +92,13 @@ void HostedStates::on_loaded(ShardOperation& operation, const ImageChange& chang
   if (was_elected_uncleanly(*image_, partition_))
     for (const auto& [key, entry] : shard_.entries())
       if (entry.state.start_offset < Offset(0)) doubted_.insert(key);
-  for (const SharePartitionKey& key : std::set(doubted_)) restart_if_doubted(operation, key);
+  restart_doubted(operation);
   remove_deleted_topics(operation);
+}
+
+void HostedStates::restart_doubted(ShardOperation& operation) {
+  while (!doubted_.empty())
+    if (restart_if_doubted(operation, SharePartitionKey(*doubted_.begin())) != ErrorCode::kNone) return;
 }
 
 // The leader would choose the first position again, and `latest` would skip the waiting jobs.
@@ -113,6 +118,7 @@ ErrorCode HostedStates::restart_if_doubted(ShardOperation& operation, const Shar
 
 void HostedStates::on_image(ShardOperation& operation, const ImageChange& change) {
   image_ = change.image;
+  restart_doubted(operation);  // the ISR may have been too small
   const auto is_deletion = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kDeleted; };
   if (std::ranges::any_of(change.delta->topics, is_deletion)) remove_deleted_topics(operation);
 }

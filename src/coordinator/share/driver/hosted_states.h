@@ -50,6 +50,7 @@ class HostedStates final : public Shard {
  private:
   ErrorCode store(ShardOperation& operation, std::vector<CoordinatorRecord> records);
   void after_change(ShardOperation& operation);
+  void restart_doubted(ShardOperation& operation);
   ErrorCode restart_if_doubted(ShardOperation& operation, const SharePartitionKey& key);
   void remove_deleted_topics(ShardOperation& operation);
   void write_cold_snapshots(ShardOperation& operation);
