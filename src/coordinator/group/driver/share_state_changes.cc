@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <limits>
 #include <utility>
 
 namespace moldau {
@@ -18,14 +19,21 @@ ports::ShareStatePort::Done without_state(ports::ShareStatePort::StateDone done)
   };
 }
 
-// __consumer_offsets may have lost the record of an earlier initialization. A new one would skip the waiting jobs.
-void initialize_unless_started(ports::ShareStatePort& port, io::Lane& lane, const SharePartitionKey& key,
-                               const ShareState& initial, ports::ShareStatePort::StateDone done) {
-  port.read_summary(
-      lane, key, [&port, &lane, key, initial, done = std::move(done)](Result<ShareState> found) mutable {
-        if (!found || found->start_offset >= Offset(0)) return done(std::move(found));
-        port.initialize(lane, key, initial.state_epoch, initial.start_offset, without_state(std::move(done)));
-      });
+// Of the partitions of one topic.
+struct FoundStates {
+  ErrorCode error = ErrorCode::kNone;
+  bool has_started = false;
+};
+
+std::map<Uuid, FoundStates> found_by_topic(const share_group::StateChange& change,
+                                           const std::vector<ShareStateCalls::Summary>& found) {
+  std::map<Uuid, FoundStates> topics;
+  for (size_t i = 0; i < found.size(); ++i) {
+    FoundStates& topic = topics[change.partitions[i].topic_id];
+    if (found[i].error != ErrorCode::kNone) topic.error = found[i].error;
+    topic.has_started |= found[i].start_offset >= Offset(0);
+  }
+  return topics;
 }
 
 }  // namespace
@@ -67,18 +75,7 @@ void ShareStateChanges::start_next(ShardOperation& operation, Queue queue) {
       operation.respond(std::move(job.reply), std::move(result));
       continue;
     }
-    auto proceed = [this, queue, schedule = schedule_](ErrorCode error) {
-      schedule([this, queue, error](ShardOperation& later) {
-        if (error == ErrorCode::kNone) return send(queue);
-        Job& failed = queue->second.front();
-        for (const TopicPartition& id : failed.change.partitions) failed.result.failed.emplace(id, error);
-        finish(later, queue);
-      });
-    };
-    // If only the state's deletion survived a power loss, the group would assign partitions that no leader can load.
-    if (job.change.kind == share_group::StateChange::Kind::kDelete)
-      return operation.when_durable(std::move(proceed));
-    return operation.when_committed(std::move(proceed));
+    return send_when_stored(operation, queue);
   }
   queues_.erase(queue);
 }
@@ -91,47 +88,84 @@ Status ShareStateChanges::begin(ShardOperation& operation, Job& job) const {
   return p_.perform(operation, std::move(planned.effects));
 }
 
-void ShareStateChanges::send(Queue queue) {
+void ShareStateChanges::send_when_stored(ShardOperation& operation, Queue queue) {
+  const bool deletes = queue->second.front().change.kind == share_group::StateChange::Kind::kDelete;
+  auto proceed = [this, queue, deletes, schedule = schedule_](ErrorCode error) {
+    schedule([this, queue, deletes, error](ShardOperation& later) {
+      if (error != ErrorCode::kNone) return abandon(later, queue, error);
+      deletes ? remove(queue) : read_summaries(queue);
+    });
+  };
+  // If only the state's deletion survived a power loss, the group would assign partitions that no leader can load.
+  if (deletes) return operation.when_durable(std::move(proceed));
+  operation.when_committed(std::move(proceed));
+}
+
+void ShareStateChanges::remove(Queue queue) {
+  send(queue, [this](size_t /*index*/, SharePartitionKey key, ports::ShareStatePort::StateDone done) {
+    p_.port.remove(p_.lane, std::move(key), without_state(std::move(done)));
+  });
+}
+
+// State can exist that the group does not know of: __consumer_offsets has lost its tail, or an earlier group had the same id.
+void ShareStateChanges::read_summaries(Queue queue) {
+  call_each(queue, ShareStateCalls::read_summaries(p_.lane, p_.port), [this, queue](Summaries found) {
+    share_group::StateChange& change = queue->second.front().change;
+    if (p_.planner.is_too_late(queue->first, change))
+      return schedule_(
+          [this, queue](ShardOperation& later) { abandon(later, queue, ErrorCode::kNonEmptyGroup); });
+    const int32_t highest = std::ranges::max(found, {}, &ShareStateCalls::Summary::state_epoch).state_epoch;
+    if (highest < change.state_epoch || highest == std::numeric_limits<int32_t>::max())
+      return initialize(queue, std::move(found));
+    schedule_([this, queue, &change, highest](ShardOperation& later) {
+      const Status stored = p_.perform(later, p_.planner.exceed_epoch(queue->first, change, highest));
+      stored ? send_when_stored(later, queue) : abandon(later, queue, stored.error().code);
+    });
+  });
+}
+
+// Only a reset replaces a position. If a topic has one, its partitions without state were added while the group was reading it.
+void ShareStateChanges::initialize(Queue queue, Summaries found) {
+  const share_group::StateChange& change = queue->second.front().change;
+  auto topics = found_by_topic(change, found);
+  send(queue, [this, &change, found = std::move(found), topics = std::move(topics)](
+                  size_t i, SharePartitionKey key, ports::ShareStatePort::StateDone done) {
+    const bool resets = change.kind == share_group::StateChange::Kind::kReset;
+    const FoundStates& topic = topics.at(key.partition.topic_id);
+    const ErrorCode error = resets ? found[i].error : topic.error;
+    if (error != ErrorCode::kNone || (!resets && found[i].start_offset >= Offset(0)))
+      return p_.lane.post([error, done = std::move(done)]() mutable {
+        done(error == ErrorCode::kNone ? Result<ShareState>() : fail(error));
+      });
+    const bool was_added = !resets && topic.has_started && found[i].state_epoch <= 0;
+    p_.port.initialize(p_.lane, std::move(key), change.state_epoch,
+                       was_added ? Offset(0) : change.start_offsets[i], without_state(std::move(done)));
+  });
+}
+
+void ShareStateChanges::send(Queue queue, ShareStateCalls::Call call) {
+  call_each(queue, std::move(call), [this, queue](const Summaries& results) {
+    Job& job = queue->second.front();
+    for (size_t i = 0; i < results.size(); ++i)
+      if (results[i].error != ErrorCode::kNone)
+        job.result.failed.emplace(job.change.partitions[i], results[i].error);
+    schedule_([this, queue](ShardOperation& later) { finish(later, queue); });
+  });
+}
+
+void ShareStateChanges::call_each(Queue queue, ShareStateCalls::Call call, ShareStateCalls::Done done) const {
   Job& job = queue->second.front();
   std::vector<ShareStateCalls::Target> targets;
   targets.reserve(job.change.partitions.size());
   for (const TopicPartition& id : job.change.partitions) targets.push_back({queue->first, id});
-  const auto call = [this, &change = job.change](size_t i, SharePartitionKey key,
-                                                 ports::ShareStatePort::StateDone done) {
-    if (change.kind == share_group::StateChange::Kind::kInitialize)
-      return initialize_unless_started(
-          p_.port, p_.lane, key, {.state_epoch = change.state_epoch, .start_offset = change.start_offsets[i]},
-          std::move(done));
-    auto changed = without_state(std::move(done));
-    if (change.kind == share_group::StateChange::Kind::kDelete)
-      p_.port.remove(p_.lane, std::move(key), std::move(changed));
-    else
-      p_.port.initialize(p_.lane, std::move(key), change.state_epoch, change.start_offsets[i],
-                         std::move(changed));
-  };
-  job.calls = std::make_unique<ShareStateCalls>(
-      p_.lane, std::move(targets), call, kShareChangeTimeout, [this, queue, &job](const auto& results) {
-        for (size_t i = 0; i < results.size(); ++i)
-          if (results[i].error != ErrorCode::kNone)
-            job.result.failed.emplace(job.change.partitions[i], results[i].error);
-        for (const auto& kept : results)
-          job.result.fencing_epoch = std::max(job.result.fencing_epoch, kept.state_epoch);
-        read_fencing_epochs(queue);
-      });
+  job.calls = std::make_unique<ShareStateCalls>(p_.lane, std::move(targets), std::move(call),
+                                                kShareChangeTimeout, std::move(done));
 }
 
-// An earlier group with the same id may have left state behind. The next attempt has to exceed its epoch.
-void ShareStateChanges::read_fencing_epochs(Queue queue) {
+void ShareStateChanges::abandon(ShardOperation& operation, Queue queue, ErrorCode error) {
   Job& job = queue->second.front();
-  std::vector<ShareStateCalls::Target> fenced;
-  for (const auto& [id, error] : job.result.failed)
-    if (error == ErrorCode::kFencedStateEpoch) fenced.push_back({queue->first, id});
-  job.calls = std::make_unique<ShareStateCalls>(
-      p_.lane, std::move(fenced), ShareStateCalls::read_summaries(p_.lane, p_.port), kShareChangeTimeout,
-      [this, queue, &highest = job.result.fencing_epoch](const auto& summaries) {
-        for (const auto& summary : summaries) highest = std::max(highest, summary.state_epoch);
-        schedule_([this, queue](ShardOperation& later) { finish(later, queue); });
-      });
+  for (const TopicPartition& id : job.change.partitions) job.result.failed.emplace(id, error);
+  finish(operation, queue);
 }
 
 void ShareStateChanges::finish(ShardOperation& operation, Queue queue) {

@@ -45,11 +45,17 @@ class ShareStateChanges {
   };
   using Queues = std::map<std::string, std::list<Job>>;  // by group; the first job is running
   using Queue = Queues::iterator;
+  using Summaries = std::vector<ShareStateCalls::Summary>;
 
   void start_next(ShardOperation& operation, Queue queue);
   Status begin(ShardOperation& operation, Job& job) const;
-  void send(Queue queue);
-  void read_fencing_epochs(Queue queue);
+  void send_when_stored(ShardOperation& operation, Queue queue);
+  void remove(Queue queue);
+  void read_summaries(Queue queue);
+  void initialize(Queue queue, Summaries found);
+  void send(Queue queue, ShareStateCalls::Call call);
+  void call_each(Queue queue, ShareStateCalls::Call call, ShareStateCalls::Done done) const;
+  void abandon(ShardOperation& operation, Queue queue, ErrorCode error);
   void finish(ShardOperation& operation, Queue queue);
 
   const Parts p_;

@@ -78,14 +78,22 @@ TEST_F(ShareGroups, NewPartitionsStartAtZeroAlsoAfterALoad) {
 
 TEST_F(ShareGroups, ARetryKeepsTheOffsetsAndExceedsAFencingEpoch) {
   join("a", {"t"});
-  ChangeResult fenced = failure(kFencedStateEpoch);
-  fenced.fencing_epoch = 70;
-  finish(resume(), fenced);
+  StateChange first = resume();
+  base.perform(kind().states().exceed_epoch("g", first, 70));
+  EXPECT_EQ(std::pair(first.state_epoch, group()->epoch), std::pair(71, 71));
+  finish(first, failure(kFencedStateEpoch));
   EXPECT_TRUE(resume().partitions.empty()) << "it pauses";
   EXPECT_EQ(poll("a"), 0U);
   const StateChange again = resume();
-  EXPECT_EQ(again.state_epoch, 71);
+  EXPECT_EQ(again.state_epoch, 72);
   EXPECT_EQ(again.start_offsets, std::vector(2, Offset(-1)));
+}
+
+TEST_F(ShareGroups, AResetIsTooLateOnceAMemberHasJoined) {
+  const StateChange change = reset("t", 0, 5).value();
+  EXPECT_FALSE(kind().states().is_too_late("g", change));
+  join("a", {"t"});
+  EXPECT_TRUE(kind().states().is_too_late("g", change));
 }
 
 TEST_F(ShareGroups, AnInterruptedResetOfKafkaKeepsTheProgress) {

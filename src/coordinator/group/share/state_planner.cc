@@ -227,11 +227,25 @@ PlannedChange StatePlanner::plan_deletion(Draft& draft, std::vector<Uuid> topics
   return {draft.take_effects(), std::move(change)};
 }
 
+bool StatePlanner::is_too_late(const std::string& group, const StateChange& change) const {
+  const auto* stored = groups_.find<ShareGroup>(group);
+  return change.kind == kReset && stored && !stored->is_empty();
+}
+
+Effects StatePlanner::exceed_epoch(const std::string& group, StateChange& change, int32_t found) {
+  ASSERT(found >= change.state_epoch && found < std::numeric_limits<int32_t>::max(), "SG3");
+  change.state_epoch = found + 1;
+  Result<Draft> draft = Draft::of_existing(groups_, group);
+  if (!draft || draft->group().epoch > found) return {};
+  draft->set_epoch(change.state_epoch, draft->group().metadata_hash);
+  return draft->take_effects();
+}
+
 Effects StatePlanner::finish(const std::string& group, const StateChange& change, const ChangeResult& result,
                              Instant now) {
   auto* stored = groups_.find<ShareGroup>(group);
   if (!stored) return {};  // its topics were deleted, and then the group
-  stored->used_state_epoch = std::max({stored->used_state_epoch, change.state_epoch, result.fencing_epoch});
+  stored->used_state_epoch = std::max(stored->used_state_epoch, change.state_epoch);
   StatePartitions state = *stored->state;
   if (change.kind == kDelete) {
     std::erase_if(state.deleting, [&](const Uuid& topic) {
@@ -252,10 +266,6 @@ Effects StatePlanner::finish(const std::string& group, const StateChange& change
     std::erase_if(state.initializing, is_done);
   }
   Draft draft(*stored);
-  // SG3 must also hold for the next coordinator, if the group has kept a state that it found.
-  if (result.failed.empty() && result.fencing_epoch > stored->epoch &&
-      result.fencing_epoch < std::numeric_limits<int32_t>::max())
-    draft.set_epoch(result.fencing_epoch, stored->metadata_hash);
   draft.set_state(std::move(state), *image_);
   Effects out = draft.take_effects();
   out.then = [this, stored, complete = result.failed.empty()](ErrorCode error, Moment at) {

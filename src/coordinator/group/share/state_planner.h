@@ -33,7 +33,6 @@ struct PlannedChange {
 
 struct ChangeResult {
   std::map<TopicPartition, ErrorCode> failed;
-  int32_t fencing_epoch = 0;  // the highest state epoch that the partitions had before
 
   // The error of the topic's first failed partition, or NONE.
   ErrorCode error_of(const Uuid& topic) const;
@@ -65,6 +64,10 @@ class StatePlanner {
                               protocol::DeleteShareGroupOffsetsResponse& response, Instant now);
   Result<PlannedChange> begin_group_deletion(std::string_view group);
 
+  // A member has joined since the reset began, and would get its finished records again.
+  bool is_too_late(const std::string& group, const StateChange& change) const;
+  // A share coordinator has the epoch `found`, and would refuse the change or take it for a repetition. This gives it a higher one.
+  Effects exceed_epoch(const std::string& group, StateChange& change, int32_t found);
   Effects finish(const std::string& group, const StateChange& change, const ChangeResult& result,
                  Instant now);
 
