@@ -204,7 +204,12 @@ class StickyPlanner {
     const auto lacks_copy = [replicas](const Slot& slot) {
       return slot.stateful && slot.holders.size() <= replicas;
     };
-    for (Slot* slot : by_partition_) {
+    // A task that moves comes first. Its new owner cannot take its copy, so the others need room for that.
+    std::vector<Slot*> moved_first = by_partition_;
+    std::ranges::stable_partition(moved_first, [](const Slot* slot) {
+      return !slot->claims.empty() && slot->claims.front().member != slot->holders.front();
+    });
+    for (Slot* slot : moved_first) {
       while (lacks_copy(*slot)) {
         const size_t unavoidable = loads_.common_tags(loads_.best_for(slot->holders), slot->holders);
         const auto claim = std::ranges::find_if(slot->claims, [&](const Claim& c) {

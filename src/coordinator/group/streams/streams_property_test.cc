@@ -178,6 +178,14 @@ TEST(StickyTaskAssignor, IsCompleteAndBalancedAndMovesOnlyWhatANewMemberNeeds) {
   }
 }
 
+TEST(StickyTaskAssignor, ANewMemberGetsItsShareOfStandbyTasks) {
+  const TaskRanges ranges{{"0", {6, true}}};
+  const std::vector<Tasks> before = assign_tasks(ranges, {{"p"}, {"q"}}, 1);
+  for (const Tasks& tasks :
+       assign_tasks(ranges, {{"p", {}, &before.front()}, {"q", {}, &before.back()}, {"r"}}, 1))
+    EXPECT_EQ(tasks.size(), 4u);
+}
+
 TEST(StickyTaskAssignor, SpreadsCopiesAcrossTagValues) {
   const std::vector<AssignorMember> members{
       {"p", {"east"}}, {"q", {"east"}}, {"r", {"east"}}, {"s", {"west"}}};
