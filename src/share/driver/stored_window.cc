@@ -87,7 +87,8 @@ void StoredWindow::advance() {
   if (end_ || request_ != Request::kNone || pause_.is_waiting()) return;
   if (!std::exchange(must_read_, false)) return write();
   request_ = Request::kRead;
-  if (window_ || inherited_ || epoch_ == LeaderEpoch(0)) return read();
+  if (window_ || epoch_ == LeaderEpoch(0)) return read();
+  if (inherited_) return inspect();
   host_.state.read_summary(
       host_.lane, key_, lifetime_.guard([this](const Result<ShareState>& summary) { on_summary(summary); }));
 }
@@ -95,7 +96,18 @@ void StoredWindow::advance() {
 void StoredWindow::on_summary(const Result<ShareState>& summary) {
   if (!summary) return on_failure(summary.error());
   inherited_ = *summary;
-  read();
+  inspect();
+}
+
+// A read in the inherited epoch changes nothing. So the next leader can still notice a loss if this one dies before its rewind.
+void StoredWindow::inspect() {
+  const LeaderEpoch inherited = inherited_->leader_epoch;
+  if (inherited < LeaderEpoch(0) || inherited >= epoch_ || inherited_->start_offset < Offset(0))
+    return read();
+  host_.state.read(host_.lane, key_, inherited, lifetime_.guard([this](const Result<ShareState>& stored) {
+    if (!stored && stored.error().code != ErrorCode::kFencedLeaderEpoch) return on_failure(stored.error());
+    if (!stored || matching_log(*stored)) read();
+  }));
 }
 
 void StoredWindow::read() {
@@ -113,20 +125,28 @@ void StoredWindow::on_read(const Result<ShareState>& stored) {
   on_success();
 }
 
-void StoredWindow::load(const ShareState& stored) {
+const Log* StoredWindow::matching_log(const ShareState& stored) {
   const std::shared_ptr<Partition> partition = host_.partitions.find(key_.partition);
-  if (!partition || !partition->has_log() || !partition->leads())
-    return on_failure({ErrorCode::kReplicaNotAvailable, "the log is offline"});
+  if (!partition || !partition->has_log() || !partition->leads()) {
+    on_failure({ErrorCode::kReplicaNotAvailable, "the log is offline"});
+    return nullptr;
+  }
   const Log& log = partition->log();
-  if (const auto lost =
-          inherited_ ? first_lost_offset(*inherited_, stored, log, epoch_, host_.image()) : std::nullopt)
-    return rewind(stored, *lost);
+  const auto lost =
+      inherited_ ? first_lost_offset(*inherited_, stored, log, epoch_, host_.image()) : std::nullopt;
+  if (lost) rewind(stored, *lost);
+  return lost ? nullptr : &log;
+}
+
+void StoredWindow::load(const ShareState& stored) {
+  const Log* log = matching_log(stored);
+  if (!log) return;
   window_.emplace(settings_.rules, host_.counts, stored, stored.start_offset);
-  if (window_->end() > log.log_end())
+  if (window_->end() > log->log_end())
     host_.logger.limited(io::Level::kWarn, "broker",
                          fmt::format("{} has reached offset {}, but the log ends at {}. "
                                      "To receive new records below that offset, reset the group's offsets",
-                                     host_.describe(key_), window_->end().value, log.log_end().value));
+                                     host_.describe(key_), window_->end().value, log->log_end().value));
   on_success();
 }
 
@@ -149,7 +169,7 @@ void StoredWindow::rewind(ShareState state, Offset end) {
     if (!initialized) return on_failure(initialized.error());
     rewound_ = true;
     host_.state.write(host_.lane, key_, state, lifetime_.guard([this](const Status& written) {
-      written ? read() : on_failure(written.error());
+      written ? inspect() : on_failure(written.error());
     }));
   };
   host_.state.initialize(host_.lane, key_, state.state_epoch, state.start_offset, lifetime_.guard(restore));

@@ -4,9 +4,10 @@
 //   S1  at most one request is in flight; changes that come meanwhile share the next write
 //   S2  an acknowledgement succeeds only after a write that contains it has succeeded
 //   S3  after verify() or a failed write, nothing is delivered or written until a read has shown that the state is still this window's
-//   S4  only a window that has delivered nothing rewinds the state, after its read has fenced the former leaders
+//   S4  only a window that has delivered nothing rewinds the state; it compares with the log before and after it fences the former leaders
 #pragma once
 #include "io/lifetime.h"
+#include "replication/partition/partition.h"
 #include "share/driver/share_host.h"
 
 namespace moldau::delivery {
@@ -40,8 +41,11 @@ class StoredWindow {
   enum class Request : int8_t { kNone, kRead, kWrite };
 
   void on_summary(const Result<ShareState>& summary);
+  void inspect();
   void read();
   void on_read(const Result<ShareState>& stored);
+  // Null: the request has failed, or goes on with a rewind.
+  const Log* matching_log(const ShareState& stored);
   void load(const ShareState& stored);
   void rewind(ShareState state, Offset end);
   void find_initial_offset(const ShareState& stored);

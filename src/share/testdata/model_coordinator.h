@@ -11,6 +11,7 @@ struct ModelCoordinator {
   int32_t state_epoch = 1;
   Offset start = kUninitializedStartOffset;
   std::map<Offset, std::pair<int16_t, DeliveryState>> records = {};
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;
 
   void write(const ShareState& update) {
     for (const StateBatch& batch : update.batches)
@@ -21,7 +22,7 @@ struct ModelCoordinator {
   }
 
   ShareState read() const {
-    ShareState state{.state_epoch = state_epoch, .start_offset = start};
+    ShareState state{.state_epoch = state_epoch, .leader_epoch = leader_epoch, .start_offset = start};
     for (const auto& [offset, record] : records)
       state.batches.push_back({offset, offset, record.second, record.first});
     return state;

@@ -22,7 +22,9 @@ class SharePeers final : public ports::ImagesPort,
 
   const ClusterImage& current(const io::Lane& /*lane*/) const override { return ++image_reads, *image; }
 
-  void read(io::Lane& from, SharePartitionKey key, LeaderEpoch /*epoch*/, StateDone done) override {
+  void read(io::Lane& from, SharePartitionKey key, LeaderEpoch epoch, StateDone done) override {
+    LeaderEpoch& stored = states[key.partition].leader_epoch;
+    stored = std::max(stored, epoch);
     read_summary(from, std::move(key), std::move(done));
   }
   void read_summary(io::Lane& from, SharePartitionKey key, StateDone done) override {
@@ -38,9 +40,11 @@ class SharePeers final : public ports::ImagesPort,
     state.write(update);
     respond(from, std::move(done), Status());
   }
-  void initialize(io::Lane& /*from*/, SharePartitionKey /*key*/, int32_t /*epoch*/, Offset /*start*/,
-                  Done /*done*/) override {
-    ADD_FAILURE() << "only the group coordinator initializes state";
+  void initialize(io::Lane& from, SharePartitionKey key, int32_t epoch, Offset start, Done done) override {
+    ASSERT_TRUE(rewind_result) << "the test expects no rewind";
+    ModelCoordinator& state = states[key.partition];
+    if (*rewind_result) state = {.state_epoch = epoch, .start = start, .leader_epoch = state.leader_epoch};
+    respond(from, std::move(done), *rewind_result);
   }
   void remove(io::Lane& /*from*/, SharePartitionKey /*key*/, Done /*done*/) override {
     ADD_FAILURE() << "only the group coordinator deletes state";
@@ -55,6 +59,7 @@ class SharePeers final : public ports::ImagesPort,
   std::shared_ptr<const ClusterImage> image;
   std::map<TopicPartition, ModelCoordinator> states;
   ErrorCode state_error = ErrorCode::kNone;
+  std::optional<Status> rewind_result;
   int writes = 0;
   mutable int image_reads = 0;  // each visit of a window has one
   bool has_dead_letter_topic = false;
