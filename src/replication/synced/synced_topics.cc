@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
-#include "config/value.h"
 #include "metadata/topic_traits.h"
+#include "ports/dead_letter_topics.h"
 #include "replication/logs/hosted_logs.h"
 #include "replication/partition/lane_walk.h"
 
@@ -54,9 +54,7 @@ void set_flush_messages(Partitions& partitions, const std::map<Uuid, int64_t>& b
 
 // A share group forgets a job once its dead letter is acknowledged.
 bool keeps_dead_letters(const ClusterImage& image, std::string_view topic) {
-  const std::string* opt_in = image.config(ConfigType::kTopic, topic, "errors.deadletterqueue.group.enable");
-  return opt_in && config::parse_boolean(*opt_in).value_or(false) &&
-         !image.config(ConfigType::kTopic, topic, "flush.messages");
+  return accepts_dead_letters(image, topic) && !image.config(ConfigType::kTopic, topic, "flush.messages");
 }
 
 }  // namespace

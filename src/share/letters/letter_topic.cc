@@ -29,8 +29,7 @@ Result<std::optional<LetterDestination>> find_letter_destination(const ClusterIm
     return fail(ErrorCode::kUnknownTopicOrPartition,
                 fmt::format("it does not exist; create it with {}=true", kDeadLetterOptInKey));
   }
-  const std::string* opt_in = image.config(ConfigType::kTopic, name, kDeadLetterOptInKey);
-  if (!opt_in || !config::parse_boolean(*opt_in).value_or(false))
+  if (!accepts_dead_letters(image, name))
     return invalid_config(
         fmt::format("it does not accept dead letters; set {}=true on it", kDeadLetterOptInKey));
 

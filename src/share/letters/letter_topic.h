@@ -5,11 +5,10 @@
 
 #include "config/resolution.h"
 #include "metadata/cluster_image.h"
+#include "ports/dead_letter_topics.h"
 #include "ports/dead_letters.h"
 
 namespace moldau::share {
-
-inline constexpr std::string_view kDeadLetterOptInKey = "errors.deadletterqueue.group.enable";
 
 struct LetterDestination {
   TopicPartition partition;
