@@ -39,7 +39,6 @@ bool is_fuller_than_isr(const ControllerView& view, const TopicImage& topic,
 // The in-sync replicas that could do without this one.
 int64_t count_sound(const ControllerView& view, const TopicPartition& which,
                     const PartitionRegistration& partition, BrokerId replica) {
-  const DegradedBrokers::Verdict* verdict = view.degraded->find(replica);
   return std::ranges::count_if(partition.isr.raw(), [&](int32_t number) {
     const BrokerId id(number);
     const auto* disk = reported_disk(view, partition, id);
@@ -47,8 +46,7 @@ int64_t count_sound(const ControllerView& view, const TopicPartition& which,
       return false;
     // A cancelled reassignment takes an added replica away again.
     return view.image.is_active(id) && !view.sessions.is_leaving(id) &&
-           !partition.adding_replicas.contains(id) &&
-           view.degraded->is_sound(id, verdict ? verdict->since : Instant::min());
+           !partition.adding_replicas.contains(id) && view.degraded->can_replace(id, replica);
   });
 }
 
@@ -104,8 +102,13 @@ bool is_left_out(const ControllerView& view, const TopicImage& topic, PartitionI
   if (!view.degraded ||
       (!view.is_degraded(replica) && !is_too_full_to_follow(view, topic, partition, replica)))
     return false;
+  // A second copy is worth the risk of a relapse.
+  const bool works_again = view.is_degraded(replica) && view.degraded->find(replica)->works_again &&
+                           !is_too_full_to_follow(view, topic, partition, replica);
+  const int64_t needed =
+      std::max<int64_t>(effective_min_isr(view.image, topic, view.options), partition.slack + 1);
   return count_sound(view, {topic.id, index}, partition, replica) >=
-         std::max<int64_t>(effective_min_isr(view.image, topic, view.options), partition.slack + 1);
+         std::max<int64_t>(needed, works_again ? 2 : 1);
 }
 
 bool is_passed_over(const ControllerView& view, const TopicPartition& which,

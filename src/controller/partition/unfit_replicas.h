@@ -1,7 +1,7 @@
 // Replicas on a full disk or on a degraded or demoted broker, and whether their partition can do without them. Pure.
 //
 // Invariants
-//   OnlyForTheHealthier  a replica gives way only to in-sync replicas without such trouble, and leaves the ISR only if those are
+//   OnlyForTheHealthier  a replica gives way only to in-sync replicas with clearly less trouble, and leaves the ISR only if those are
 //                        enough for acks=all and for a clean election
 #pragma once
 #include "controller/state/controller_view.h"

@@ -24,6 +24,7 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   broker.heard = latest_heartbeat_ = now;
   broker.silent = heartbeat.silent_leaders;
   broker.reached = heartbeat.reached_leaders;
+  broker.stalled_ms = heartbeat.stalled_ms;
   if (heartbeat.stalled_ms > 0) broker.stalled_at = now;
   if (broker.stalled_at < now - 2 * deadline) broker.stalled_at.reset();
 
@@ -36,11 +37,14 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   if (!cause.empty() && !was_degraded) {
     latest_verdict_ = now;
     broker.relapses = broker.recovered > now - kRelapseTime ? broker.relapses + 1 : 0;
+    broker.has_relapsed = broker.relapses > 0;
   }
   if (!cause.empty()) {
+    broker.has_relapsed |= broker.verdict && broker.verdict->is_held;
     broker.verdict = Verdict{std::move(cause), broker.verdict ? broker.verdict->since : now, now};
   } else if (broker.verdict) {
     broker.verdict->is_held = true;
+    broker.verdict->works_again = !broker.has_relapsed || now - broker.verdict->confirmed >= hold_;
     // It was only the first to report a leader that others cannot reach either.
     const bool was_right = std::ranges::any_of(broker.silent, [&](const auto& silent) {
       const BrokerId leader(silent.broker_id);
@@ -129,14 +133,24 @@ const DegradedBrokers::Verdict* DegradedBrokers::find(BrokerId id) const {
   return verdict ? &*verdict : nullptr;
 }
 
-bool DegradedBrokers::is_sound(BrokerId id, Instant since) const {
+bool DegradedBrokers::is_linked(BrokerId id) const {
   const auto at = brokers_.find(id);
-  if (at == brokers_.end() || at->second.heard <= std::max(since, latest_heartbeat_ - degraded_deadline()))
-    return false;
-  const Broker& broker = at->second;
-  return !broker.verdict && !broker.stalled_at && std::ranges::all_of(broker.silent, [&](const auto& leader) {
-    return find(BrokerId(leader.broker_id)) != nullptr;
-  });
+  return at != brokers_.end() && at->second.heard > latest_heartbeat_ - degraded_deadline() &&
+         std::ranges::all_of(at->second.silent,
+                             [&](const auto& leader) { return find(BrokerId(leader.broker_id)) != nullptr; });
+}
+
+bool DegradedBrokers::is_sound(BrokerId id) const {
+  return is_linked(id) && !find(id) && !was_stalled(id);
+}
+
+bool DegradedBrokers::can_replace(BrokerId id, BrokerId other) const {
+  const Verdict* against = find(other);
+  if (!is_linked(id) || (against && brokers_.at(id).heard <= against->since)) return false;
+  const Duration hung = 3 * degraded_deadline();
+  if (!against || brokers_.at(other).stalled_ms < to_ms(hung)) return is_sound(id);
+  const Verdict* own = find(id);
+  return !own || own->confirmed <= against->confirmed - hung;
 }
 
 bool DegradedBrokers::was_stalled(BrokerId id) const {

@@ -25,7 +25,8 @@ class DegradedBrokers {
     std::string cause;
     Instant since;
     Instant confirmed;
-    bool is_held = false;  // its last heartbeat has found no evidence
+    bool is_held = false;      // its last heartbeat has found no evidence
+    bool works_again = false;  // it is held; after a relapse, for the shortest hold time
   };
 
   explicit DegradedBrokers(Duration hold) : hold_(hold) {}
@@ -34,8 +35,9 @@ class DegradedBrokers {
   bool add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now);
 
   const Verdict* find(BrokerId id) const;  // null: it is not degraded
-  // It shows no sign of trouble, so it may take over from a degraded one. It must have been heard lately, and after `since`.
-  bool is_sound(BrokerId id, Instant since = Instant::min()) const;
+  bool is_sound(BrokerId id) const;        // it was heard lately, and shows no sign of trouble
+  // It is sound, and was heard after the other's verdict. Beside a disk that has hung for long, brief or past trouble does not count.
+  bool can_replace(BrokerId id, BrokerId other) const;
   bool was_stalled(BrokerId id) const;              // lately, however briefly
   bool is_reached(BrokerId id, Instant now) const;  // by some follower
   bool leads_well(BrokerId id) const;               // even if it cannot follow
@@ -47,14 +49,17 @@ class DegradedBrokers {
     Instant heard = Instant::min();
     Instant steady_since = {};               // its heartbeats have had no gap
     std::optional<Instant> stalled_at = {};  // within twice the deadline
+    int64_t stalled_ms = 0;                  // at its last heartbeat
     std::vector<protocol::BrokerHeartbeatRequest::SilentLeader> silent = {};
     std::vector<int32_t> reached = {};
     std::optional<Verdict> verdict = {};
     Instant recovered = Instant::min();
     int relapses = 0;
+    bool has_relapsed = false;  // before this verdict, or while it was held
 
     bool misses(BrokerId leader) const;
   };
+  bool is_linked(BrokerId id) const;  // it was heard lately, and misses only degraded leaders
   std::vector<int32_t> witnesses_against(BrokerId id, Instant now) const;
   std::string broken_link(BrokerId id,
                           Instant now) const;  // empty: there is none that it should give way for

@@ -42,10 +42,27 @@ TEST_F(DegradedBrokersTest, ASlowDiskIsNeitherDegradedNorSound) {
   EXPECT_FALSE(is_degraded(1) || brokers.is_sound(BrokerId(1)));
 }
 
+TEST_F(DegradedBrokersTest, BriefOrPastStallsDoNotCountBesideAHungDisk) {
+  const auto replaces_first = [&](int32_t id) { return brokers.can_replace(BrokerId(id), BrokerId(1)); };
+  beats[1].stalled_ms = beats[3].stalled_ms = 14'000;
+  beats[2].stalled_ms = 1000;
+  run_for(2s);
+  EXPECT_FALSE(replaces_first(2));
+  beats[1].stalled_ms = 15'000;
+  beats[3].stalled_ms = 0;
+  run_for(14s);
+  EXPECT_TRUE(replaces_first(2));
+  EXPECT_FALSE(replaces_first(1) || replaces_first(3));
+  run_for(1s);
+  EXPECT_TRUE(is_degraded(3) && replaces_first(3));
+}
+
 TEST_F(DegradedBrokersTest, ABrokerThatWasNotHeardIsNotSound) {
   run_for(1s);
   beats.erase(1);
-  EXPECT_FALSE(brokers.is_sound(BrokerId(4)) || brokers.is_sound(BrokerId(1), now));
+  beats[2].stalled_ms = 5000;
+  run_for(1s);
+  EXPECT_FALSE(brokers.is_sound(BrokerId(4)) || brokers.can_replace(BrokerId(1), BrokerId(2)));
   run_for(5s);
   EXPECT_FALSE(brokers.is_sound(BrokerId(1)));
 }
@@ -103,10 +120,25 @@ TEST_F(DegradedBrokersTest, EachRelapseDoublesTheHold) {
     beats[1].stalled_ms = 5000;
     run_for(1s);
     beats[1].stalled_ms = 0;
-    run_for(hold - 1s);
-    EXPECT_TRUE(is_degraded(1));
+    run_for(19s);
+    ASSERT_TRUE(is_degraded(1));
+    EXPECT_EQ(brokers.find(BrokerId(1))->works_again, hold == 20s);
+    run_for(hold - 20s);
+    ASSERT_TRUE(is_degraded(1));
+    EXPECT_TRUE(brokers.find(BrokerId(1))->works_again);
     run_for(1s);
     EXPECT_FALSE(is_degraded(1));
+  }
+}
+
+TEST_F(DegradedBrokersTest, AStallWithinTheHoldIsARelapse) {
+  for (const bool is_first : {true, false}) {
+    beats[1].stalled_ms = 5000;
+    run_for(2s);
+    beats[1].stalled_ms = 0;
+    run_for(4s);
+    ASSERT_TRUE(is_degraded(1));
+    EXPECT_EQ(brokers.find(BrokerId(1))->works_again, is_first);
   }
 }
 
