@@ -13,6 +13,7 @@
 #include "metadata/topic_names.h"
 #include "ports/configs.h"
 #include "replication/partition/clock_comparison.h"
+#include "server/disks/self_fencing.h"
 #include "server/options/coordinator_options.h"
 #include "server/options/topic_options.h"
 
@@ -327,8 +328,9 @@ void BrokerSide::on_disk_checked(const io::DiskReserve& disk) {
 }
 
 void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const {
-  const ControllerRegistration* controller = parts_.follower.images().current(home_).controllers().find(
-      parts_.storage.raft->announced_leader().leader);
+  const ClusterImage& image = parts_.follower.images().current(home_);
+  const ControllerRegistration* controller =
+      image.controllers().find(parts_.storage.raft->announced_leader().leader);
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
   if (controller && has_conflicts_version(controller->features)) {
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
@@ -336,6 +338,13 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const 
       heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
     for (const BrokerId leader : replication_->silent_leaders().reached(home_.clock().now()))
       heartbeat.reached_leaders.push_back(leader.value);
+  } else if (!heartbeat.want_shut_down && options_.boolean("broker.degradation.detection.enable") &&
+             should_fence_itself(image, options_.node_id,
+                                 static_cast<int32_t>(options_.integer("min.insync.replicas")),
+                                 parts_.disks.stalls().longest_of_lanes())) {
+    runtime_.logger().limited(io::Level::kWarn, "server",
+                              "asking to be fenced: " + parts_.disks.stalls().describe());
+    heartbeat.want_fence = true;
   }
   // In doubt it is sent, because without a comparison the broker trusts its own clock.
   if (!controller || has_conflicts_version(controller->features))

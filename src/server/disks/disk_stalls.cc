@@ -65,8 +65,13 @@ void DiskStalls::hang_up() {
 }
 
 Duration DiskStalls::longest() const {
-  Duration longest{};
+  Duration longest = longest_of_lanes();
   for (const Disk& disk : disks_) longest = std::max(longest, disk.wait.lasts);
+  return longest;
+}
+
+Duration DiskStalls::longest_of_lanes() const {
+  Duration longest{};
   for (const Wait& lane : lanes_)
     if (lane.was_waiting) longest = std::max(longest, lane.lasts + io::StallWatch::kStalledAfter);
   return longest;

@@ -30,6 +30,7 @@ class DiskStalls {
   void on_leaders_moved();
 
   Duration longest() const;
+  Duration longest_of_lanes() const;
   // Known earlier than the verdict, whose records must not be written to them.
   std::set<std::string> directories() const;
   std::set<size_t> lanes() const;  // those that are stalled

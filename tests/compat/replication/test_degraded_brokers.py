@@ -55,6 +55,36 @@ def test_a_leader_whose_writes_hang_is_replaced_and_comes_back(context):
     expect_kept(cluster, "t", records, intact=[1, 2, 3])
 
 
+@pytest.mark.full
+def test_under_kafkas_controller_a_hung_broker_has_itself_fenced(context):
+    cluster = Cluster(context, ["moldau"] * 2, "kafka", PROPERTIES)
+    hung = cluster.brokers[1]
+    disk = StalledDisk(hung, hung.data / "t-0")
+    create(cluster.start(), "t", [1, 2], configs={"min.insync.replicas": "1"})
+    records = write_many(hung, "t")
+    with disk.stalled(), unanswered_write(hung) as held:
+        wait_for_isr(cluster, [2])
+        with pytest.raises(Closed):
+            held.receive()
+        records.append(write(cluster.brokers[2], "t", b"later"))
+    wait_for_isr(cluster, [1, 2])
+    expect_kept(cluster, "t", records, intact=[1, 2])
+
+
+@pytest.mark.full
+def test_a_held_verdict_leaves_no_partition_with_one_copy(context):
+    cluster = new_cluster(context, 2, PROPERTIES)
+    cluster.controller.properties["broker.session.timeout.ms"] = "60000"  # the verdict is held for three times as long
+    hung = cluster.brokers[1]
+    disk = StalledDisk(hung, hung.data / "t-0")
+    create(cluster.start(), "t", [1, 2], configs={"min.insync.replicas": "1"})
+    write(hung, "t", b"first")
+    with disk.stalled(), unanswered_write(hung):
+        wait_for_isr(cluster, [2])
+    wait_for_isr(cluster, [1, 2])
+    assert degraded(cluster) == [1]
+
+
 def test_a_follower_with_a_full_disk_holds_up_no_write(context):
     cluster = new_cluster(context, 3, PROPERTIES).start()
     create(cluster, "t", [2, 3, 1], configs=TWO_IN_SYNC)
