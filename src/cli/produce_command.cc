@@ -44,7 +44,8 @@ Result<RecordEncoder> open_encoder(Session& session, const SchemaOptions& option
 
 // Of the JSON object, array or string at the start, which may contain the key separator. 0: there is none.
 size_t bracketed_size(std::string_view line) {
-  return line.find_first_of("{[\"") == 0 ? json::take_value(line).size() : 0;
+  const size_t size = line.find_first_of("{[\"") == 0 ? json::take_value(line).size() : 0;
+  return line.empty() ? 0 : size;  // an unclosed quote takes the whole line
 }
 
 Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncoder& encoder,

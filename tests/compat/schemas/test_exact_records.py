@@ -53,6 +53,7 @@ def test_mistakes_in_json_are_named_and_a_key_may_contain_the_separator(context)
     produce = ("produce", "t", *at, "-k", ":", "--key-subject", "t-key")
     for key, advice in (b'{"n":NaN}', "write NaN"), (b"{'n':1}", "not single"), (b"order-7", "needs double quotes"):
         assert advice in moldau(node, *produce, input=key + b":x", check=False).stderr
+    assert "JSON" in moldau(node, *produce, input=b'"unclosed:x', check=False).stderr
     moldau(node, *produce, input=b'{"}:":1.5}:a:b')
     assert [(record["key"], record["value"]) for record in lines(node, "t", "-e", *at)] == [({"}:": 1.5}, "a:b")]
 
