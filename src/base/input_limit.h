@@ -1,6 +1,5 @@
 // The bound on a file or a line that a command holds in memory.
 #pragma once
-#include <new>
 #include <string>
 
 #include "base/result.h"
@@ -15,17 +14,11 @@ inline Status check_input_size(size_t bytes, const std::string& what) {
 }
 
 // Call it before `text` grows. Large input gets its room in two steps, because doubling would take three times as much.
-inline Status make_room_for_input(std::string& text, size_t more) {
+inline void make_room_for_input(std::string& text, size_t more) {
   constexpr size_t kLargestRequest = size_t{100} << 20;  // by default
   const size_t needed = text.size() + more;
-  if (needed <= text.capacity() || needed <= kLargestRequest / 16) return {};
-  if (needed > kLargestRequest) {  // the allocator aborts if reserve() fails
-    void* trial = ::operator new(kMaxInputBytes, std::nothrow);
-    if (!trial) return invalid_request("out of memory: the input is larger than 100 MiB");
-    ::operator delete(trial);
-  }
+  if (needed <= text.capacity() || needed <= kLargestRequest / 16) return;
   text.reserve(needed <= kLargestRequest ? kLargestRequest : kMaxInputBytes + more);
-  return {};
 }
 
 }  // namespace moldau

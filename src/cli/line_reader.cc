@@ -24,8 +24,8 @@ Status LineReader::fill() {
   searched_ -= std::exchange(begin_, 0);
   std::array<char, 16384> piece;
   TRY(check_input_size(text_.size(), "the line"));
-  TRY(make_room_for_input(text_, 2 * piece.size()));  // UTF-16 can grow
-  if (in_.get(piece[0])) {                            // waits; readsome() takes what has arrived with it
+  make_room_for_input(text_, 2 * piece.size());  // UTF-16 can grow
+  if (in_.get(piece[0])) {                       // waits; readsome() takes what has arrived with it
     const auto more = static_cast<size_t>(in_.readsome(piece.data() + 1, piece.size() - 1));
     return decoder_.add({piece.data(), 1 + more}, text_);
   }

@@ -27,7 +27,7 @@ Result<std::string> read_plan_from_input(Session& session) {
     TRY_ASSIGN(const bool has_line, lines.next(line));
     if (!has_line) return text;
     TRY(check_input_size(text.size() + line.size(), "the plan"));
-    TRY(make_room_for_input(text, line.size() + 1));
+    make_room_for_input(text, line.size() + 1);
   }
 }
 

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -25,6 +26,9 @@
 #include "cmd/tier_command.h"
 #include "cmd/version.h"
 #include "security/sasl/driver/jvm_settings.h"
+
+// Null in a build without mimalloc.
+extern "C" [[gnu::weak]] void mi_register_error(void (*handler)(int, void*), void* argument);
 
 namespace moldau {
 namespace {
@@ -140,6 +144,18 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   return 0;
 }
 
+// mimalloc calls no new-handler: it would abort without a message.
+void exit_when_out_of_memory() {
+  std::set_new_handler([] {
+    (void)std::fputs("error: out of memory. Is the input larger than you meant it to be?\n", stderr);
+    std::_Exit(1);
+  });
+  const auto on_error = [](int error, void* /*argument*/) {
+    if (error == ENOMEM) std::get_new_handler()();
+  };
+  if (mi_register_error) mi_register_error(on_error, nullptr);
+}
+
 }  // namespace
 }  // namespace moldau
 
@@ -150,11 +166,7 @@ int main(int argc, char** argv) {
   cmd::occupy_closed_standard_streams(is_start);
   sasl::export_kerberos_config();
   if (!is_start) std::ios::sync_with_stdio(false);
-  if (!is_start)
-    std::set_new_handler([] {
-      (void)std::fputs("error: out of memory. Is the input larger than you meant it to be?\n", stderr);
-      std::_Exit(1);
-    });
+  if (!is_start) exit_when_out_of_memory();
   std::optional<cmd::StartCommand> node;
   int code = 0;
   {

@@ -23,7 +23,7 @@ Result<std::string> read_file(const std::string& path) {
     const size_t count = std::fread(piece.data(), 1, piece.size(), file.get());
     if (std::ferror(file.get()) != 0) return invalid_request(path + ": " + std::strerror(errno));
     TRY(check_input_size(bytes.size() + count, what));
-    TRY(make_room_for_input(bytes, count));
+    make_room_for_input(bytes, count);
     bytes.append(piece.data(), count);
   }
   return bytes;
