@@ -67,7 +67,7 @@ Offset SharePartition::readable_end(const Partition& partition) const {
 SharePartition::Supply SharePartition::supply() {
   const std::shared_ptr<Partition> partition = follow_log();
   if (end()) return Supply::kClosed;
-  if (!partition) return Supply::kOffline;
+  if (!partition || partition->role().is_cut_off()) return Supply::kOffline;
   if (reading_ || !stored_.is_ready()) return Supply::kBusy;
   const auto wanted = stored_.window()->wanted(1);
   return wanted && wanted->first < readable_end(*partition) ? Supply::kRecords : Supply::kNothing;

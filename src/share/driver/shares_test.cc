@@ -280,6 +280,38 @@ TEST_P(SharesTest, LocksOutlastANewEpochOfTheSameLeader) {
   EXPECT_EQ(ack("a", 0, 0), "NONE");
 }
 
+TEST_P(SharesTest, TheNextLeaderNoticesALossThatWasNotRewound) {
+  const auto elect_twice = [&] {
+    for (int i = 0; i < 2; ++i) bench_.change_topic("t");
+    bench_.apply();
+  };
+  elect_twice();
+  bench_.produce_many("t", 2);
+  peers_.states[t_] = {.start = Offset(5), .leader_epoch = bench_.partition("t")->role().epoch()};
+  peers_.rewind_result = Status(fail(ErrorCode::kCoordinatorNotAvailable));
+  elect_twice();
+  bench_.produce_many("t", 2);
+  EXPECT_EQ(fetch("a"), "");
+  elect_twice();
+  peers_.rewind_result = Status();
+  EXPECT_EQ(fetch("a"), "2-3/1");
+}
+
+TEST_P(SharesTest, ALeaderThatIsCutOffSendsAnIdleMemberAway) {
+  const auto set_cut_off = [&](bool cut_off) {
+    bench_.on_partition("t", [&](Partition& partition, io::Task done) {
+      partition.role().set_cut_off(cut_off);
+      done();
+    });
+  };
+  const Pending a = waiting_fetch("a");
+  set_cut_off(true);
+  EXPECT_EQ(await(a), "NOT_LEADER_OR_FOLLOWER");
+  EXPECT_EQ(fetch("a"), "NOT_LEADER_OR_FOLLOWER");
+  set_cut_off(false);
+  deliver(1);
+}
+
 TEST_P(SharesTest, DeletedTopicEndsWaitingFetches) {
   const Pending a = waiting_fetch("a");
   bench_.remove_topic("t");
