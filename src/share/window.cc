@@ -236,6 +236,17 @@ bool Window::holds(Holder holder) const {
   return std::ranges::any_of(ranges_, [&](const Range& range) { return range.delivery.holder == holder; });
 }
 
+bool Window::holds_last_attempt(Holder holder) const {
+  return std::ranges::any_of(ranges_, [&](const Range& range) {
+    return range.delivery.holder == holder && rules_.is_last_attempt(range.delivery.count - 1);
+  });
+}
+
+bool Window::offers_last_attempt() const {
+  const auto next = std::ranges::find_if(ranges_, &Delivery::acquirable, &Range::delivery);
+  return next != ranges_.end() && rules_.is_last_attempt(next->delivery.count);
+}
+
 // ---- delivery
 
 std::optional<Window::Wanted> Window::wanted(int64_t max_records) const {

@@ -56,7 +56,8 @@ struct Demand {
   int64_t max_records = 0;
   int64_t batch_size = 0;
   bool record_limit = false;
-  bool has_company = false;  // the response has records of another partition
+  bool has_company =
+      false;  // the response has records of another partition, or the member has a last attempt
 };
 
 class Window {
@@ -110,6 +111,8 @@ class Window {
   Offset first_unfinished() const;
   int64_t count(DeliveryState state) const;
   bool holds(Holder holder) const;
+  bool holds_last_attempt(Holder holder) const;
+  bool offers_last_attempt() const;  // as its next record
 
  private:
   enum class Storage : int8_t { kStored, kChanged, kWriting };

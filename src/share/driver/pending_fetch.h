@@ -42,6 +42,7 @@ class PendingFetch {
   enum class Next : int8_t { kVisit, kWait, kRespond };
   // After kWait the caller no longer runs it.
   Next advance(Instant now);
+  void begin_round() { visited_ = 0; }
   LaneVisit& visit() { return visits_[visited_ - 1]; }
 
   bool wants_more() const { return records_left_ > 0 && bytes_left_ > 0 && !is_abandoned(); }

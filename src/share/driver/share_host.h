@@ -9,6 +9,7 @@
 #include "ports/images.h"
 #include "ports/share_state.h"
 #include "share/driver/batch_slicer.h"
+#include "share/driver/last_attempts.h"
 #include "share/driver/settings.h"
 
 namespace moldau {
@@ -25,6 +26,7 @@ struct ShareHost {
   const SettingsSource& settings;
   ports::ShareStatePort& state;
   ports::DeadLettersPort& dead_letters;
+  LastAttempts& last_attempts;
   // Reports why a share partition's dead letters are stuck. Empty: they no longer are.
   std::function<void(const SharePartitionKey&, std::string)> report_stuck;
   // Likewise after each failed request for its state, and at the next success.

@@ -110,6 +110,14 @@ void ShareLane::visit(const Fetch& fetch) {
   serve(fetch, std::move(partitions));
 }
 
+void ShareLane::wake(const ports::ShareMember& member) {
+  const Member* known = closed_ ? nullptr : find_member(member);
+  const Fetch fetch = known ? known->fetch.lock() : nullptr;
+  if (!fetch || !fetch->claim()) return;
+  fetch->begin_round();
+  proceed_(fetch);
+}
+
 // Makes it the member's current fetch. Returns the partitions that are worth trying.
 std::vector<TopicPartition> ShareLane::enroll(const Fetch& fetch) {
   const ports::ShareMember& name = fetch->request().member;

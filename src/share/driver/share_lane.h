@@ -31,6 +31,7 @@ class ShareLane final : private SharePartition::Listener {
   ShareLane(ShareHost host, std::function<void(const Fetch&)> proceed);
 
   void visit(const Fetch& fetch);
+  void wake(const ports::ShareMember& member);  // its waiting fetch tries its partitions again
   // `done` must not call back into the lane.
   void acknowledge(const ports::ShareMember& member, const ports::ShareAcknowledgements& part,
                    StoredWindow::Done done);

@@ -73,7 +73,20 @@ SharePartition::Supply SharePartition::supply() {
   return wanted && wanted->first < readable_end(*partition) ? Supply::kRecords : Supply::kNothing;
 }
 
+bool SharePartition::may_not_take_next(const ports::ShareMember& member) {
+  return stored_.window()->offers_last_attempt() && host_.last_attempts.is_held_by(member);
+}
+
+void SharePartition::end_last_attempts() {
+  last_attempts_.remove_if([this](const auto& attempt) {
+    if (!end() && stored_.window()->holds_last_attempt(attempt.first)) return false;
+    host_.last_attempts.end({key_.group, attempt.second});
+    return true;
+  });
+}
+
 void SharePartition::read(const std::shared_ptr<PendingFetch>& fetch, Holder holder) {
+  if (may_not_take_next(fetch->request().member)) return;
   const Window::Wanted wanted = *stored_.window()->wanted(fetch->records_left());
   const int64_t expected = wanted.length * bytes_per_record_;
   const int64_t bytes =
@@ -119,17 +132,17 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
                            {ErrorCode::kKafkaStorageError,
                             fmt::format("The batch at offset {} is unreadable.", wanted.first.value)});
   }
-  bytes_per_record_ = std::min(
+  bytes_per_record_ = static_cast<int32_t>(std::min(
       (batches.back().position + batches.back().size) / (batches.back().end - batches.front().first) + 1,
-      kMaxReadBytes);
+      kMaxReadBytes));
 
   const Demand demand{holder, fetch.records_left(), fetch.request().batch_size, fetch.request().record_limit,
-                      fetch.has_records()};
+                      fetch.has_records() || may_not_take_next(fetch.request().member)};
   ports::ShareFetched fetched{
       .partition = key_.partition,
       .acquired = stored_.window()->acquire(demand, wanted.first, batches, host_.now())};
   if (fetched.acquired.empty()) {  // all were skipped, or need a fetch of their own
-    fetched.was_passed_over = demand.has_company;
+    fetched.was_passed_over = fetch.has_records();
     if (fetched.was_passed_over) fetch.add_records(std::move(fetched));
     fetch.note_busy_partition();
     return listener_.on_change(*this);
@@ -152,7 +165,11 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
       fetched.copy = read.copy.slice(static_cast<size_t>(first.position), static_cast<size_t>(length));
     fetched.records = {std::move(read.records.file), read.records.position + first.position, length};
   }
-  if (settings_->rules.is_last_attempt(fetched.acquired.front().delivery_count - 1)) fetch.want_no_more();
+  if (settings_->rules.is_last_attempt(fetched.acquired.front().delivery_count - 1)) {
+    fetch.want_no_more();
+    last_attempts_.emplace_front(holder, fetch.request().member.id);
+    host_.last_attempts.begin(fetch.request().member);
+  }
   fetch.add_records(std::move(fetched));
 }
 
@@ -198,6 +215,7 @@ void SharePartition::advance() {
     if (window->expire(host_.now())) stored_.verify();
     listener_.on_change(*this);
   }
+  end_last_attempts();
   if (stored_.is_ready()) advance_archiver();
   stored_.advance();
   if (window) set_timer();
@@ -228,6 +246,7 @@ void SharePartition::close(const Error& why) {
   timer_.cancel();
   drop_archiver();
   stored_.close(why);
+  end_last_attempts();
 }
 
 // ---- metrics

@@ -1,6 +1,8 @@
 // SharePartition: connects one group's window to the log of a partition that this broker leads. It has a timer only while a lock,
 // a backoff or a retry runs. Owner: the partition's lane.
 #pragma once
+#include <forward_list>
+
 #include "ports/partitions.h"
 #include "share/driver/archiver.h"
 #include "share/driver/pending_fetch.h"
@@ -61,6 +63,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Offset readable_end(const Partition& partition) const;
   void on_read(PendingFetch& fetch, Holder holder, const Window::Wanted& wanted, ports::FetchOutcome read);
   void acquire(PendingFetch& fetch, Holder holder, const Window::Wanted& wanted, ports::FetchOutcome read);
+  bool may_not_take_next(const ports::ShareMember& member);
+  void end_last_attempts();
   void advance_archiver();
   void drop_archiver();
   void set_timer();
@@ -72,12 +76,13 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   const std::shared_ptr<const Settings> settings_;
   StoredWindow stored_;
   std::unique_ptr<Archiver> archiver_;
+  std::forward_list<std::pair<Holder, std::string>> last_attempts_;  // with the members' ids
   io::Timer timer_;
   Instant timer_at_ = Instant::max();
   io::Task after_read_;
-  int64_t bytes_per_record_ = 2048;  // of the last read; sizes the next one
   Offset oldest_offset_{-1};
   WallMs oldest_timestamp_ = -1;
+  int32_t bytes_per_record_ = 2048;  // of the last read; sizes the next one
   bool reading_ = false;
   bool reading_timestamp_ = false;
 };

@@ -32,7 +32,7 @@ Shares::Shares(const Parts& parts) : parts_(parts), settings_(parts.given) {
     PartitionLane& lane = parts.partitions.lane(i);
     lanes_.push_back(
         std::make_unique<PerLane>(*this, ShareHost{lane.lane(), parts.runtime.logger(), lane, parts.images,
-                                                   settings_, parts.state, parts.dead_letters,
+                                                   settings_, parts.state, parts.dead_letters, last_attempts_,
                                                    [this](const SharePartitionKey& key, std::string text) {
                                                      report_stuck(key, std::move(text));
                                                    },
@@ -93,6 +93,10 @@ void Shares::check_deadline(PerLane& origin, uint64_t number) {
 void Shares::cancel(const std::shared_ptr<PendingFetch>& fetch) {
   fetch->cancel();
   if (fetch->claim()) proceed(fetch);
+}
+
+void Shares::wake(const ports::ShareMember& member) {
+  for (const auto& each : lanes_) each->lane.post([&own = *each, member] { own.windows.wake(member); });
 }
 
 // ---- acknowledgements

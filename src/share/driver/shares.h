@@ -9,6 +9,7 @@
 #include "ports/images.h"
 #include "ports/share_state.h"
 #include "ports/shares.h"
+#include "share/driver/last_attempts.h"
 #include "share/driver/settings.h"
 #include "share/driver/share_sample.h"
 #include "share/driver/stalled_queues.h"
@@ -60,11 +61,13 @@ class Shares final : public ports::SharesPort {
   void proceed(const std::shared_ptr<PendingFetch>& fetch);
   void check_deadline(PerLane& origin, uint64_t number);
   void cancel(const std::shared_ptr<PendingFetch>& fetch);
+  void wake(const ports::ShareMember& member);
   void report_stuck(const SharePartitionKey& key, std::string text);
   void report_state(const SharePartitionKey& key, std::string text);
 
   const Parts parts_;
   const SettingsSource settings_;
+  LastAttempts last_attempts_{std::bind_front(&Shares::wake, this)};
   std::vector<std::unique_ptr<PerLane>> lanes_;
   std::map<SharePartitionKey, std::string> stuck_;
   StalledQueues stalled_;

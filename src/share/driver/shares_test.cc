@@ -208,6 +208,23 @@ TEST_P(SharesTest, RecordWakesOnlyTheLongestWaitingFetch) {
   EXPECT_EQ(ack("c", 0, 0), "INVALID_RECORD_STATE");
 }
 
+TEST_P(SharesTest, AMemberHoldsOneLastAttemptOverAllLanes) {
+  configure("share.delivery.count.limit", "2");
+  EXPECT_EQ(fetch("a"), "");
+  bench_.produce("t");
+  bench_.produce_many("u", 3);
+  EXPECT_EQ(fetch("a"), "0-0/1 0-2/1");
+  leave("a");
+  request_.partitions = {t_};
+  EXPECT_EQ(fetch("b"), "0-0/2");
+  request_.partitions.push_back(bench_.id("u"));
+  const Pending ahead = waiting_fetch("b");
+  EXPECT_EQ(fetch("c"), "0-0/2");
+  ack("b", 0, 0);
+  EXPECT_EQ(await(ahead), "1-1/2");
+  EXPECT_EQ(await(waiting_fetch("b")), "2-2/2") << "after the lock has expired";
+}
+
 TEST_P(SharesTest, FetchOfAClosedSessionAcquiresNothing) {
   const Pending a = waiting_fetch("a");
   leave("a");

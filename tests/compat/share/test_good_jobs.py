@@ -1,16 +1,18 @@
 """A queue drops no good job, and its costs grow with the job (docs/operate/queues.md)."""
+import itertools
 import random
 
 import pytest
 from compat.share.queues import ONE_SHARD, Queue
 from harness import rdkafka, share_groups
 from harness.acls import acl, add_users, create_acls, log_in
+from harness.batches import batch
 from harness.bodies_admin import SET, alter
 from harness.commands import moldau, send
 from harness.loop_disks import LoopDisk
 from harness.share_consumer import ACCEPT, CLOSE, GROUP_RESOURCE, RECORD_LIMIT, RELEASE, ShareConsumer, configure_group, partitions_of
-from harness.share_state import state_request
-from harness.topics import create_unreplicated, topic_metadata
+from harness.share_state import call_state, state_request
+from harness.topics import append, create_unreplicated, topic_metadata
 from harness.waiting import wait_until
 
 
@@ -19,15 +21,16 @@ def test_a_last_attempt_is_alone_in_its_response(context):
     for partition in queue.partitions:
         queue.add(b"a", b"b", partition=partition)
 
-    def sizes_of_responses(member):
+    def sizes_of_responses(members):
         sizes = []
         while sum(sizes) < 8:
+            member = next(members)
             ranges = [each for partition in partitions_of(member.receive()) for each in partition["acquired_records"]]
             sizes.append(sum(each["last_offset"] - each["first_offset"] + 1 for each in ranges))
         member.acknowledge(share_session_epoch=CLOSE)
         return sizes
-    assert len(sizes_of_responses(queue.member("first"))) <= 4
-    assert sizes_of_responses(queue.member("last")) == [1] * 8
+    assert len(sizes_of_responses(itertools.repeat(queue.member("first")))) <= 4
+    assert sizes_of_responses(queue.member(f"last{number}") for number in range(8)) == [1] * 8
 
 
 def test_a_fetch_of_one_job_gets_only_that_of_a_large_batch(context):
@@ -49,6 +52,24 @@ def test_a_queue_without_its_state_shows_in_health_and_has_lag(context):
     member = queue.member()
     wait_until(lambda: member.fetch() and "its state is missing" in moldau(queue.leader, "cluster", "health", check=False).stdout, 30, "the reason")
     assert share_groups.offsets(queue.leader, "workers") == {("jobs", 0): (0, 2)}
+
+
+def test_a_group_that_has_forgotten_its_state_skips_nothing(context):
+    node = context.new_broker(ONE_SHARD).start()
+    create_unreplicated(node, "jobs", 2)
+    append(node, "jobs", batch([b"job"] * 3))
+    topic_id = topic_metadata(node, "jobs")["topic_id"]
+
+    def leave_position(group, epoch):
+        for api, fields in ("Initialize", {"start_offset": 0}), ("Write", {"start_offset": 2, "leader_epoch": 0}):
+            assert call_state(node, api + "ShareGroupState", group, topic_id, state_epoch=epoch, **fields)["error_code"] == 0
+    leave_position("grown", 2)
+    share_groups.join(node, "grown", "jobs", 2)
+    assert [start for start, _ in share_groups.offsets(node, "grown").values()] == [2, 0]
+    for epoch in 1, 2, 3:  # one of them is the epoch of a new group's first reset
+        leave_position(f"g{epoch}", epoch)
+        share_groups.reset(node, f"g{epoch}", "jobs", {0: 0})
+        assert share_groups.offsets(node, f"g{epoch}")["jobs", 0] == (0, 3)
 
 
 def test_naming_a_dead_letter_topic_needs_the_rights_to_it(context):
