@@ -89,6 +89,10 @@ TEST(Leader, AFollowerThatTheControllerLeavesOutCountsOnlyWhileItMakesProgress) 
   EXPECT_TRUE(it.change({LeaderEpoch(3), PartitionEpoch(2), {b1, b2}, {b1}}, later));
   it.on_fetch({b2, BrokerEpoch(7), Offset(15), Offset(0)}, Offset(20), later);
   EXPECT_FALSE(it.on_append(Offset(30), later));
+  const Instant review = it.next_review(later).value();
+  EXPECT_LT(review, later + std::chrono::seconds(2));
+  EXPECT_TRUE(Leader(it).on_append(Offset(30), review));
+  EXPECT_FALSE(it.next_review(review));
 }
 
 // Cancelling a reassignment raises the leader epoch, but changes neither leader nor members.

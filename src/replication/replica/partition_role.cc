@@ -192,13 +192,16 @@ void PartitionRole::update_rules() {
 void PartitionRole::review_members() {
   if (!leader_ || owner_.retiring()) return;
   ack_waits_.release(*leader_);
-  if (!leader_->uses_quorum()) return;
+  if (!leader_->uses_quorum() && leader_->isr().size() > leader_->followers().size()) return;
   const Instant now = host_.lane.clock().now();
   propose(leader_->review(now));
   if (!leader_ || review_timer_) return;
   if (const auto next = leader_->next_review(now)) {
     review_timer_ = host_.lane.at(*next, [this] {
       review_timer_.cancel();
+      if (leader_ && !owner_.retiring() && !owner_.repairing() &&
+          leader_->on_append(leader_->log_end(), host_.lane.clock().now()))
+        grown();
       review_members();
     });
   }
