@@ -55,7 +55,8 @@ def share_first_positions_are_doubted_once_after_an_unclean_election(context):
     leader.stop()
     stale.start()
     assert offsets(stable, "early") == {("jobs", 0): (0, 1)}
-    wait_until(lambda: "__share_group_state-0: proposing the ISR 3" in stale.log.read_text(), 30, "the end of the recovery")
+    recovered = topic_metadata(stale, "__share_group_state")["topic_id"].bytes + bytes([1, 5, 1, 0])  # a change of only LeaderRecoveryState
+    wait_until(lambda: recovered in stale.log_bytes("__cluster_metadata", 0), 30, "the end of the recovery")
     join(stable, "late", "jobs", 1)
     stale.stop()
     stale.start()
