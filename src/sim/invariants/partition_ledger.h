@@ -66,7 +66,9 @@ class PartitionLedger {
   void lost_disk(BrokerId broker);
   void damaged(BrokerId broker, int64_t first, int64_t last) {
     replicas_.at(broker).shadow.note_damage(first, last);
+    ++strikes_[broker];
   }
+  int64_t strikes_on(BrokerId broker) const { return strikes_.contains(broker) ? strikes_.at(broker) : 0; }
   void repaired(BrokerId broker) { replicas_.at(broker).shadow.note_repair(); }
   // Before registered(). If this is an unclean election, checks the invariant "best log". With `may_lose`, the records that the
   // new leader lacks then stop being committed.
@@ -139,6 +141,7 @@ class PartitionLedger {
   RareEvents& rare_;
   const BrokerId victim_;
   std::map<BrokerId, ReplicaSight> replicas_;
+  std::map<BrokerId, int64_t> strikes_;  // calls of damaged()
   std::map<int32_t, BrokerId> leaders_;  // by epoch
   std::map<std::pair<int64_t, int32_t>, Known> known_;
   std::deque<Committed> committed_;

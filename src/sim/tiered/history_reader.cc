@@ -6,6 +6,7 @@
 
 #include "protocol/messages/list_offsets.h"
 #include "record/batch_walk.h"
+#include "sim/invariants/allowances.h"
 
 namespace moldau::sim {
 
@@ -45,6 +46,7 @@ bool HistoryReader::prepare(Range& range) {
   if (replica == ledger().replicas().end()) return false;
   const ReplicaSight& sight = replica->second;
   request_.offset = range.offset = std::max(range.offset, sight.log_start);
+  request_.strikes = ledger().strikes_on(request_.broker);
   request_.to_leader = sight.leads && sight.epoch == request_.leader_epoch;
   request_.is_remote = range.offset < sight.shadow.start();
   request_.committed_only = reads_at_random_ && clients_.prng.chance(60);
@@ -113,8 +115,12 @@ int64_t HistoryReader::check_batches(const protocol::FetchResponse::PartitionDat
       violate("aborted read",
               fmt::format("the batch at {} is {}", batch.base, aborted ? "visible" : "hidden"));
   }
-  if (walk.next().what == BatchFound::kCorrupt)
-    violate("remote read", fmt::format("the batch at {} is damaged", offset));
+  if (walk.next().what == BatchFound::kCorrupt) {
+    if (ledger().strikes_on(request_.broker) > request_.strikes)
+      allow(clients_.rare, Allowance::kHotTail);
+    else
+      violate("remote read", fmt::format("the batch at {} is damaged", offset));
+  }
   if (request_.is_remote && end > request_.offset) clients_.rare.met("tier: a remote fetch");
   return end;
 }
