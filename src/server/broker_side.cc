@@ -82,6 +82,9 @@ BrokerSide::BrokerSide(Parts parts, Events events)
       runtime_(parts_.runtime),
       home_(runtime_.control_lane()),
       options_(parts_.options),
+      links_({home_, parts_.peers, [this] { return &parts_.follower.images().current(home_); },
+              options_.inter_broker_listener_name,
+              fmt::format("broker-{}-link-probe", options_.node_id.value)}),
       producer_ids_(runtime_, parts_.controller, parts_.follower.images(), options_.node_id),
       incarnation_(parts_.storage.incarnation) {
   build_partitions();
@@ -193,7 +196,7 @@ void BrokerSide::build_partitions() {
   group_lag_ = std::make_unique<GroupLag>(lag_parts);
   lag_recorder_ = std::make_unique<LagRecorder>(lag_parts);
   transactions_ = std::make_unique<TransactionCoordinator>(
-      TransactionCoordinator::Parts{runtime_, *partitions_, groups_->shards(), parts_.peers, producer_ids_,
+      TransactionCoordinator::Parts{runtime_, *partitions_, groups_->shards(), links_, producer_ids_,
                                     options_.node_id, transaction_options(options_)});
   std::vector<LogDirReader::Dir> dirs;
   for (const std::string& dir : options_.log_dirs) {
@@ -222,13 +225,13 @@ void BrokerSide::build_share_state() {
                                {.lane = &home_}, {kShareGroupStateTopic}, std::move(done));
   };
   share_state_ = std::make_unique<share_state::Client>(share_state::Client::Parts{
-      runtime_, *share_coordinator_, share_coordinator_->counts(), parts_.peers, options_.node_id,
+      runtime_, *share_coordinator_, share_coordinator_->counts(), links_, options_.node_id,
       options_.inter_broker_listener_name, options.log.commit_timeout, create_topic});
 }
 
 void BrokerSide::build_share_delivery() {
   dead_letters_ = std::make_unique<share::DeadLetterSender>(share::DeadLetterSender::Parts{
-      runtime_, *partitions_, parts_.controller, parts_.follower.images(), parts_.peers, options_.given,
+      runtime_, *partitions_, parts_.controller, parts_.follower.images(), links_, options_.given,
       options_.node_id, options_.inter_broker_listener_name});
   shares_ = std::make_unique<delivery::Shares>(delivery::Shares::Parts{
       runtime_, *partitions_, parts_.follower.images(), *share_state_, *dead_letters_, options_.given});
@@ -327,15 +330,16 @@ void BrokerSide::on_disk_checked(const io::DiskReserve& disk) {
     lifecycle_->restart_registration_timeout();
 }
 
-void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) const {
+void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
   const ClusterImage& image = parts_.follower.images().current(home_);
   const ControllerRegistration* controller =
       image.controllers().find(parts_.storage.raft->announced_leader().leader);
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
   if (controller && has_conflicts_version(controller->features)) {
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
-    for (const auto& [leader, late] : replication_->silent_leaders().overdue(home_.clock().now()))
-      heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
+    auto silent = replication_->silent_leaders().overdue(home_.clock().now());
+    silent.merge(links_.review());
+    for (const auto& [leader, late] : silent) heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
     for (const BrokerId leader : replication_->silent_leaders().reached(home_.clock().now()))
       heartbeat.reached_leaders.push_back(leader.value);
   } else if (!heartbeat.want_shut_down && options_.boolean("broker.degradation.detection.enable") &&
@@ -507,6 +511,7 @@ void BrokerSide::begin_shutdown() {
 }
 
 void BrokerSide::stop_upkeep() {
+  links_.close();
   checkpoints_->stop();
   retention_->stop();
   cleaner_->stop();

@@ -17,6 +17,7 @@
 #include "coordinator/share/driver/share_coordinator.h"
 #include "coordinator/share/driver/state_client.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
+#include "net/brokers/link_watch.h"
 #include "raft/metadata/broker_lifecycle_driver.h"
 #include "raft/metadata/former_replicas.h"
 #include "raft/metadata/metadata_follower.h"
@@ -101,7 +102,7 @@ class BrokerSide final : public ImageSubscriber {
   void on_root_failed(size_t root, const Error& error);
   void build_upkeep();
   void build_lifecycle();
-  void report_node(protocol::BrokerHeartbeatRequest& heartbeat) const;
+  void report_node(protocol::BrokerHeartbeatRequest& heartbeat);
   void report_directories(const ClusterImage& image, const ClusterDelta& delta);
   void report_directory(const Uuid& topic_id, const TopicImage& topic, PartitionId partition);
   Uuid directory_id(size_t root) const;
@@ -114,6 +115,7 @@ class BrokerSide final : public ImageSubscriber {
   io::Runtime& runtime_;
   io::Lane& home_;
   const NodeOptions& options_;
+  net::LinkWatch links_;
   std::unique_ptr<DataDirectories> directories_;
   size_t offline_before_stop_ = 0;
   FormerReplicas former_replicas_{options_.node_id, std::move(parts_.storage.former_replicas),

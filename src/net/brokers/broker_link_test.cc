@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "api/test_image.h"
+#include "net/brokers/link_watch.h"
 #include "net/peers/peers.h"
 #include "net/peers/testdata/scripted_node.h"
 #include "protocol/messages/list_offsets.h"
@@ -77,6 +78,32 @@ TEST_F(BrokerLinkTest, FollowsABrokerThatHasMoved) {
   register_at("working", false);
   ask();
   EXPECT_EQ(results, (std::vector{ErrorCode::kNetworkException, ErrorCode::kNone}));
+}
+
+TEST_F(BrokerLinkTest, AWatchReportsABrokerOnlyIfItsProbeFailsToo) {
+  io::Lane& lane = *client.runtime().lanes()[0];
+  const auto current = [this] { return image.get(); };
+  LinkWatch watch({lane, peers, current, "INNER", "probe"});
+  const auto is_reported = [&] {
+    bool reported = false;
+    for (int i = 0; i < 4; ++i) {
+      client.post([&] { reported = watch.review().contains(BrokerId(1)); });
+      world.run_for(1s);
+    }
+    return reported;
+  };
+  silent.serves.insert(silent.serves.end(), {protocol::ApiKey::kApiVersions, {0, 3}});
+  client.post([&] {
+    link =
+        std::make_unique<BrokerLink>(BrokerLink::Parts{lane, watch, current, "INNER", "test"}, BrokerId(1));
+  });
+  ask();
+  EXPECT_FALSE(is_reported()) << "only the request is slow";
+  register_at("nowhere", false);
+  ask();
+  EXPECT_TRUE(is_reported());
+  register_at("nowhere", true);
+  EXPECT_FALSE(is_reported());
 }
 
 }  // namespace

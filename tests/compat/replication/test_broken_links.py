@@ -29,6 +29,21 @@ def test_a_follower_that_cannot_reach_its_leader_leaves_the_isr(context):
     assert "it cannot fetch from broker 2" in moldau_json(cluster.brokers[1], "cluster health", code=1)["reasons"][0]["message"]
 
 
+def test_a_leader_that_cannot_reach_the_transaction_coordinator_is_replaced(context):
+    cluster = hosts(context, 4)
+    for node in cluster.brokers.values():
+        node.properties["transaction.state.log.num.partitions"] = "1"
+    create_topic(cluster.start(), "t", "2:1:3")
+    create_topic(cluster, "__transaction_state", "4:1:3")
+    producer = rdkafka.producer(cluster.brokers[1], transactional_id="p")
+    producer.init_transactions(30)
+    cut_off(cluster, 2, [4])
+    producer.begin_transaction()
+    producer.produce("t", b"x")
+    wait_until_out(cluster, "t", 2)
+    producer.commit_transaction(60)
+
+
 def test_the_clients_of_a_leader_that_is_cut_off_find_the_new_one(context):
     cluster = hosts(context, 4).start()
     create_topic(cluster, "t", "2:3:4")

@@ -1,0 +1,91 @@
+#include "net/brokers/link_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "metadata/degraded_deadline.h"
+#include "protocol/messages/api_versions.h"
+
+namespace moldau::net {
+
+class LinkWatch::WatchedPeer final : public ports::Peer {
+ public:
+  WatchedPeer(io::Lane& lane, std::unique_ptr<ports::Peer> peer, std::shared_ptr<Progress> progress)
+      : lane_(lane), progress_(std::move(progress)), peer_(std::move(peer)) {}
+
+  void send(ports::PeerRequest request) override {
+    ++in_flight_;
+    if (progress_->waits_since.load() == Instant::max()) progress_->waits_since = lane_.clock().now();
+    request.done = [this, done = std::move(request.done)](Result<ports::PeerReply> reply) mutable {
+      --in_flight_;
+      if (reply) progress_->waits_since = in_flight_ > 0 ? lane_.clock().now() : Instant::max();
+      done(std::move(reply));
+    };
+    peer_->send(std::move(request));
+  }
+  void move_to(const io::Endpoint& at) override {
+    ASSERT(at == progress_->at, "a broker that moves gets a new peer");
+  }
+  const io::Endpoint& at() const override { return peer_->at(); }
+
+ private:
+  io::Lane& lane_;
+  const std::shared_ptr<Progress> progress_;
+  const std::unique_ptr<ports::Peer> peer_;
+  int in_flight_ = 0;
+};
+
+std::unique_ptr<ports::Peer> LinkWatch::open(io::Lane& lane, const io::Endpoint& at,
+                                             ports::PeerOptions options) {
+  auto progress = std::make_shared<Progress>();
+  progress->at = at;
+  auto peer = std::make_unique<WatchedPeer>(lane, p_.peers.open(lane, at, std::move(options)), progress);
+  const std::scoped_lock lock(mutex_);
+  std::erase_if(watched_, [](const auto& each) { return each.expired(); });
+  watched_.push_back(progress);
+  return peer;
+}
+
+std::vector<io::Endpoint> LinkWatch::take_suspects(Instant late) {
+  std::vector<io::Endpoint> suspects;
+  const std::scoped_lock lock(mutex_);
+  for (const auto& each : watched_) {
+    const auto progress = each.lock();
+    if (!progress || progress->waits_since.load() > late) continue;
+    progress->waits_since = Instant::max();
+    suspects.push_back(progress->at);
+  }
+  return suspects;
+}
+
+std::map<BrokerId, Duration> LinkWatch::review() {
+  if (closed_) return {};
+  const ClusterImage& image = *p_.image();
+  const Instant now = p_.lane.clock().now(), late = now - std::chrono::seconds(1);
+  std::erase_if(probes_, [&](const auto& entry) {
+    return entry.second.has_succeeded || !address_of(image, entry.first, p_.listener);
+  });
+  for (const io::Endpoint& suspect : take_suspects(late))
+    image.brokers().for_each([&](BrokerId id, const BrokerRegistration& /*broker*/) {
+      if (address_of(image, id, p_.listener) == suspect) probes_.try_emplace(id, p_, id);
+    });
+  std::map<BrokerId, Duration> silent;
+  for (auto& [id, probe] : probes_) {
+    if (probe.since <= late) silent[id] = now - probe.since;
+    if (std::exchange(probe.in_flight, true)) continue;
+    const auto on_reply = [&sent = probe](const auto& reply) {
+      sent.in_flight = false;
+      sent.has_succeeded = reply.has_value();
+    };
+    ports::ask<protocol::ApiVersionsRequest>(probe.link, {}, degraded_deadline(), on_reply, {0, 0});
+  }
+  return silent;
+}
+
+void LinkWatch::close() {
+  closed_ = true;
+  probes_.clear();
+}
+
+}  // namespace moldau::net
