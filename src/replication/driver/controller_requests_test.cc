@@ -156,6 +156,28 @@ TEST_F(IsrProposing, ProposalsThatAResponseTriggersAllGetTheirResponse) {
   EXPECT_FALSE(is_pending("b"));
 }
 
+TEST_F(IsrProposing, ATailThatCannotBeComparedIsNoProgress) {
+  bench_.host_topic("t");
+  bench_.change_topic("t");
+  bench_.apply();
+  bench_.produce_many("t", 2);
+  bench_.delete_records("t", Offset(2));
+  bench_.add_replica("t", BrokerId(2));
+  bench_.apply();
+  const auto counts = [this](int64_t log_start) {
+    on_broker([&] {
+      ports::FetchOutcome outcome{.readable_end = Offset(2)};
+      bench_.partition("t")->role().on_follower_fetch(
+          {.replica = ports::FetchingReplica{BrokerId(2)}},
+          {.offset = Offset(2), .last_fetched_epoch = LeaderEpoch(0), .log_start = Offset(log_start)},
+          outcome);
+    });
+    return bench_.partition("t")->leader()->followers().front().log_end == Offset(2);
+  };
+  EXPECT_FALSE(counts(0));
+  EXPECT_TRUE(counts(2));
+}
+
 TEST_F(IsrProposing, ARefusalFromAnEarlierLeadershipDoesNotEndAProposal) {
   shrink("a");
   on_broker([this] {

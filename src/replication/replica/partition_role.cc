@@ -143,6 +143,11 @@ Leader::Rules PartitionRole::leader_rules() const {
 // By the place that it asks for, the follower tells how much it has.
 void PartitionRole::on_follower_fetch(const ports::FetchRequest& request, const ports::FetchPart& part,
                                       ports::FetchOutcome& outcome) {
+  // This log has nothing left to compare its tail with. It may join once it has deleted that tail too, as the response asks.
+  if (part.offset <= log().log_start() && part.log_start >= Offset(0) && part.log_start < part.offset &&
+      part.last_fetched_epoch != kNoLeaderEpoch && part.last_fetched_epoch < epoch_ &&
+      !lists(leader_->isr(), request.replica->id))
+    return;
   auto effect = leader_->on_fetch({request.replica->id, request.replica->epoch, part.offset, part.log_start},
                                   outcome.readable_end, host_.lane.clock().now());
   if (effect.error != ErrorCode::kNone)
