@@ -26,7 +26,6 @@ enum class Allowance : uint8_t {
   kLostCatalog,
   kUnprovenDeletion,
   kRestartedSegment,
-  kOverlappingSegments,
   kClockSkew,
   kSharedQuota,
 };
@@ -48,7 +47,6 @@ inline constexpr auto kAllowanceNames = std::to_array<std::string_view>({
     "lost catalog",
     "unproven deletion",
     "restarted segment",
-    "overlapping segments",
     "clock skew",
     "shared quota",
 });

@@ -185,24 +185,6 @@ void TierLedger::check_coverage(const TopicPartition& id, BrokerId broker) {
                     ledger.name(), broker.value, shadow.start(), covered));
 }
 
-// The size of the finished segments of which the log from `start` on may use only a part.
-int64_t TierLedger::overlapping_bytes(const TopicPartition& id, int64_t start) const {
-  const auto& segments = partitions_.at(id).segments;
-  int64_t bytes = 0;
-  for (const auto& [segment_id, segment] : segments) {
-    const tiered::RemoteSegment& one = segment.metadata;
-    const auto overlaps = [&](const auto& entry) {
-      const tiered::RemoteSegment& other = entry.second.metadata;
-      return other.start_offset != one.start_offset && other.start_offset <= one.end_offset &&
-             one.start_offset <= other.end_offset;
-    };
-    if (!segment.batches.empty() && one.end_offset.value >= start &&
-        (one.start_offset.value < start || std::ranges::any_of(segments, overlaps)))
-      bytes += one.size_bytes;
-  }
-  return bytes;
-}
-
 void TierLedger::check_expiry(const std::string& topic, const TopicPartition& id, int64_t start) {
   const PartitionLedger& ledger = invariants_.partitions().at(id);
   const auto requested = clients_.deleted_below.find(ledger.name());
@@ -220,8 +202,6 @@ void TierLedger::check_expiry(const std::string& topic, const TopicPartition& id
   if (max_bytes && kept_bytes >= std::stoll(*max_bytes)) return clients_.rare.met("tier: retention by size");
   if (max_ms && cluster_.latest_wall_ms() - newest_deleted >= std::stoll(*max_ms))
     return allow(clients_.rare, Allowance::kClockSkew);
-  if (max_bytes && kept_bytes + overlapping_bytes(id, start) >= std::stoll(*max_bytes))
-    return allow(clients_.rare, Allowance::kOverlappingSegments);
   // The lost records may have been older, and counted towards the size.
   if (ledger.has_lost_records() && (max_bytes || (max_ms && start > ledger.lost_from())))
     return allow(clients_.rare, Allowance::kLostRecords);

@@ -50,7 +50,6 @@ class TierLedger {
   void apply(const tiered::SegmentRecord& record);
   void read_objects(const tiered::NamedPartition& partition, const Uuid& segment_id);
   void check_coverage(const TopicPartition& id, BrokerId broker);
-  int64_t overlapping_bytes(const TopicPartition& id, int64_t start) const;
   void check_expiry(const std::string& topic, const TopicPartition& id, int64_t start);
   void check_state(const TopicPartition& id, BrokerId broker, const Log& log);
 

@@ -65,11 +65,14 @@ TEST_F(RemoteRetention, AnAttemptAcrossTheLogStartGoesOnceItsRestIsUploaded) {
 }
 
 TEST_F(RemoteRetention, SizeCountsNoDuplicateAndNoDiscardedSegment) {
-  add(15, 25, 1);
   add(30, 90, 2);
   view_.policy.retention_bytes = 251;
   EXPECT_EQ(plan().log_start, Offset(0));
   view_.policy.retention_bytes = 250;
+  EXPECT_EQ(plan().log_start, Offset(10));
+  add(15, 25, 1);  // offsets 20 to 29 are now read from parts of two segments
+  EXPECT_EQ(plan().log_start, Offset(0));
+  view_.policy.retention_bytes = 150;
   EXPECT_EQ(plan().log_start, Offset(10));
   view_.policy.retention_bytes = 0;
   EXPECT_EQ(plan().log_start, Offset(30));

@@ -62,9 +62,10 @@ class RetentionPlanner {
     if (const RemoteSegment* segment = table_.find(view_.epochs, offset)) {
       const Offset end = std::min(segment->agrees_until(view_.epochs, offset), view_.pending_start);
       if (end <= offset) return std::nullopt;
-      const double share = static_cast<double>(end - offset) /
-                           static_cast<double>(segment->next_offset() - segment->start_offset);
-      return Stretch{segment, end, static_cast<int64_t>(share * segment->size_bytes)};
+      // The size of a part is unknown, and an estimate could delete records that retention.bytes keeps.
+      const bool is_whole =
+          offset <= segment->first_comparable(view_.epochs) && end == segment->next_offset();
+      return Stretch{segment, end, is_whole ? segment->size_bytes : 0};
     }
     const Offset end =
         std::min(table_.first_covered(view_.epochs, offset).value_or(view_.local_start), view_.local_start);
