@@ -52,7 +52,10 @@ class Broker:
         return self.log.read_text(errors="replace")[-characters:] if self.log.exists() else ""
 
     def log_bytes(self, topic, partition=0):
-        return b"".join(p.read_bytes() for p in sorted((self.data / f"{topic}-{partition}").glob("*.log")))
+        try:
+            return b"".join(p.read_bytes() for p in sorted((self.data / f"{topic}-{partition}").glob("*.log")))
+        except FileNotFoundError:  # the cleaner is swapping a segment
+            return self.log_bytes(topic, partition)
 
     def call(self, name, version, body):
         with Connection(self.port, host=self.host) as connection:
