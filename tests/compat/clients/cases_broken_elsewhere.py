@@ -109,7 +109,7 @@ def D17_connect_finds_its_topics_compacted(context):
     for _ in range(2):
         worker = Connect(context, broker, "d17")
         wait_until(worker.answers, 240, "the worker")
-        worker.process.terminate(90)
+        worker.process.kill9()  # its shutdown hooks can hang
     for topic in worker.topics.values():
         shown = call(broker.port, "DescribeConfigs", 4, {"resources": [{"resource_type": 2, "resource_name": topic, "configuration_keys": ["cleanup.policy"]}]})
         assert shown["results"][0]["configs"][0]["value"] == "compact", shown
