@@ -113,3 +113,9 @@ OF_SHARE_GROUPS = {
         (r"(partition_index = -\d+|start_offset = -2): ", "docs/reference/differences.md: a reset needs a partition and an offset that can exist"),
     ],
 }
+
+OF_TELEMETRY = {
+    "PushTelemetry": [
+        (r"compressed: .*error_code is 118, Kafka's 87", "docs/reference/differences.md: a push that is too large when unpacked"),
+    ],
+}

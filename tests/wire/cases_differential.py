@@ -65,7 +65,7 @@ def secured_brokers(context):
 
 def telemetry_brokers(context):
     nodes = (telemetry_node(context, requests_telemetry.PROPERTIES, kind, kind or "broker") for kind in (None, "kafka"))
-    return Pair(*(add_users(node, [requests_telemetry.USER]).start() for node in nodes))
+    return Pair(*(add_users(node, [requests_telemetry.USER]).start() for node in nodes), allowed.OF_TELEMETRY)
 
 
 def controllers(context):

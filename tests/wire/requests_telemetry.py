@@ -13,7 +13,8 @@ MAX_BYTES = 1000
 PROPERTIES = {"telemetry.max.bytes": str(MAX_BYTES)}
 GET, PUSH = "GetTelemetrySubscriptions", "PushTelemetry"
 POINT = gauge(b"a.b", 1.5, topic=b"orders")
-LARGEST, TOO_LARGE = (field(15, b"x" * (size - 3)) for size in (MAX_BYTES, MAX_BYTES + 1))
+# Moldau unpacks eight times as much as Kafka (docs/operate/telemetry.md).
+LARGEST, TOO_LARGE, TOO_LARGE_UNPACKED = (field(15, b"x" * (size - 3)) for size in (MAX_BYTES, MAX_BYTES + 1, 8 * MAX_BYTES + 1))
 SUBSCRIPTIONS = {
     "part-of-the-id": {"metrics": "*", "interval.ms": "100", "match": "client_id=ra"},
     "one-condition-fails": {"metrics": "*", "match": "client_id=raw,client_software_name=other"},
@@ -47,7 +48,7 @@ def push(*earlier, metrics=POINT, **fields):
 AFTERWARDS = ((GET, 0, instance), (PUSH, 0, lambda side, name: push_body(side.known[name], POINT)))
 VALUES = {"compression_type": (-128, -1, 0, 1, 2, 3, 4, 5, 127), "metrics": (b"", b"\0", POINT[:-1], POINT * 2, LARGEST, TOO_LARGE),
           "client_instance_id": (uuid.UUID(int=0), uuid.UUID(int=1))}
-ZIPPED = VALUES | {"metrics": (b"", gzip.compress(POINT)[:15], *map(gzip.compress, (b"", POINT[:-1], LARGEST, TOO_LARGE)))}
+ZIPPED = VALUES | {"metrics": (b"", gzip.compress(POINT)[:15], *map(gzip.compress, (b"", POINT[:-1], LARGEST, TOO_LARGE_UNPACKED)))}
 ROWS = [
     Row(GET, instance, {"client_instance_id": (uuid.UUID(int=1), uuid.UUID(int=77))}, again=True, then=((GET, 0, instance),)),
     Row(GET, lambda *_: {}, label="a new instance", plain=True, unequal={"subscription_id"}),
