@@ -366,9 +366,9 @@ std::optional<IsrChange> Leader::review(Instant now) {
 }
 
 std::optional<Instant> Leader::next_review(Instant now) const {
-  if (uses_quorum()) return pending_ ? std::nullopt : proposer_.next_attempt(now);
+  std::optional<Instant> next = uses_quorum() && !pending_ ? proposer_.next_attempt(now) : std::nullopt;
+  if (!wants_no_slack(now)) return next;
   // A follower that is left out ceases to count with time alone, and no other fetch may come.
-  std::optional<Instant> next;
   for (const FollowerState& follower : followers_) {
     if (in_isr(follower.id) || follower.left_out_at <= now - rules_.max_lag) continue;
     const Instant end = follower.last_progress + kLeftOutPatience + Duration(1);

@@ -139,6 +139,7 @@ class Leader {
   bool is_opt_in() const { return rules_.quorum_acks_opt_in && uses_quorum(); }
   // Call after every other input, and at next_review(): the proposal of members and slack that is due.
   std::optional<IsrChange> review(Instant now);
+  // When time alone may allow a proposal, or let the high watermark rise.
   std::optional<Instant> next_review(Instant now) const;
   // A proposal is wanted or in flight, so followers must keep fetching this partition.
   bool is_reconfiguring(Instant now) const;

@@ -95,6 +95,17 @@ TEST(Leader, AFollowerThatTheControllerLeavesOutCountsOnlyWhileItMakesProgress) 
   EXPECT_FALSE(it.next_review(review));
 }
 
+TEST(Leader, AQuorumLeaderThatWantsNoSlackStopsWaitingForAFollowerThatIsLeftOut) {
+  const Brokers brokers;
+  Leader it(b1, brokers, {.quorum_required_acks = 2, .shutting_down = true},
+            {LeaderEpoch(3), PartitionEpoch(1), {b1, b2, b3}, {b1, b2, b3}}, Offset(10), Offset(10), kNow);
+  it.on_fetch({b3, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(10), kNow);
+  it.on_append(Offset(20), kNow);
+  it.on_fetch({b2, BrokerEpoch(7), Offset(20), Offset(0)}, Offset(20), kNow);
+  EXPECT_FALSE(it.change({LeaderEpoch(3), PartitionEpoch(2), {b1, b2, b3}, {b1, b2}}, kNow));
+  EXPECT_TRUE(it.on_append(Offset(20), it.next_review(kNow).value_or(kNow)));
+}
+
 // Cancelling a reassignment raises the leader epoch, but changes neither leader nor members.
 TEST(Leader, AStalledMemberIsLeftOutAfterANewEpochWithTheSameMembers) {
   const Brokers brokers;

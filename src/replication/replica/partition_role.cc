@@ -189,8 +189,7 @@ void PartitionRole::update_rules() {
   leader_->set_rules(leader_rules());
   if (!leader_->uses_quorum()) return;
   watches_.note_change();  // a proposal may need the followers' fetches
-  if (leader_->on_append(leader_->log_end(), host_.lane.clock().now())) grown();
-  review_members();
+  review_without_input();
 }
 
 // After a follower's progress or the ISR has changed.
@@ -200,16 +199,20 @@ void PartitionRole::review_members() {
   if (!leader_->uses_quorum() && leader_->isr().size() > leader_->followers().size()) return;
   const Instant now = host_.lane.clock().now();
   propose(leader_->review(now));
-  if (!leader_ || review_timer_) return;
-  if (const auto next = leader_->next_review(now)) {
-    review_timer_ = host_.lane.at(*next, [this] {
-      review_timer_.cancel();
-      if (leader_ && !owner_.retiring() && !owner_.repairing() &&
-          leader_->on_append(leader_->log_end(), host_.lane.clock().now()))
-        grown();
-      review_members();
-    });
-  }
+  const auto next = leader_ ? leader_->next_review(now) : std::nullopt;
+  if (!next || (review_timer_ && review_at_ <= *next)) return;
+  review_at_ = *next;
+  review_timer_ = host_.lane.at(*next, [this] {
+    review_timer_.cancel();
+    review_without_input();
+  });
+}
+
+// Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
+void PartitionRole::review_without_input() {
+  if (!leader_ || owner_.retiring()) return;
+  if (!owner_.repairing() && leader_->on_append(leader_->log_end(), host_.lane.clock().now())) grown();
+  review_members();
 }
 
 void PartitionRole::shrink_isr() {
@@ -217,9 +220,7 @@ void PartitionRole::shrink_isr() {
   const Instant now = host_.lane.clock().now();
   watches_.count_idle_fetches();  // the watch of a session may end before the next append
   propose(leader_->shrink(now));
-  // Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
-  if (leader_->on_append(leader_->log_end(), now)) grown();
-  review_members();
+  review_without_input();
 }
 
 void PartitionRole::on_isr_answer(uint64_t number, const IsrAnswer& answer) {

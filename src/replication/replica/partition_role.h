@@ -64,6 +64,7 @@ class PartitionRole {
   void reset_high_watermark(Offset known);  // to the nearest offset within the log; notifies no watch
 
  private:
+  void review_without_input();
   Log& log() const { return owner_.log(); }
   void grown();
   void propose(const std::optional<IsrChange>& change) const;
@@ -81,6 +82,7 @@ class PartitionRole {
   std::optional<Leader> leader_;
   Offset high_watermark_{0};  // while not leading
   io::Timer review_timer_;
+  Instant review_at_;
   AckWaits ack_waits_{host_.lane};
   DeleteWaits follower_deletions_{host_.lane, [this] { return low_watermark(); }};
   PartitionWatches watches_{owner_, leader_};
