@@ -338,7 +338,7 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
   if (controller && has_conflicts_version(controller->features)) {
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
     auto silent = replication_->silent_leaders().overdue(home_.clock().now());
-    silent.merge(links_.review());
+    if (options_.boolean("broker.degradation.detection.enable")) silent.merge(links_.review());
     for (const auto& [leader, late] : silent) heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
     for (const BrokerId leader : replication_->silent_leaders().reached(home_.clock().now()))
       heartbeat.reached_leaders.push_back(leader.value);
