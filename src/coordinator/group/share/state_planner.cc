@@ -16,7 +16,10 @@ constexpr int32_t kFirstRetryMs = 250;
 constexpr int32_t kHoldMs = 30000;  // twice as long as a state client retries
 constexpr int32_t kHoldCheckMs = 1000;
 constexpr std::string_view kNoSuchPartition = "The topic or partition does not exist.";
-constexpr std::string_view kStateNotChanged = "The share coordinator did not confirm the change. Try again.";
+std::string_view why_not_changed(ErrorCode error) {
+  return error == ErrorCode::kNonEmptyGroup ? "The group is not empty."
+                                            : "The share coordinator did not confirm the change. Try again.";
+}
 
 Result<Draft> without_members(Result<Draft> draft) {
   if (draft && !draft->group().is_empty()) return fail(ErrorCode::kNonEmptyGroup, "The group is not empty.");
@@ -70,13 +73,13 @@ void ChangeResult::add_errors(protocol::AlterShareGroupOffsetsResponse& response
     for (auto& partition : topic.partitions)
       if (const auto at = failed.find({topic.topic_id, PartitionId(partition.partition_index)});
           at != failed.end())
-        set_error(partition, at->second, kStateNotChanged);
+        set_error(partition, at->second, why_not_changed(at->second));
 }
 
 void ChangeResult::add_errors(protocol::DeleteShareGroupOffsetsResponse& response) const {
   for (auto& topic : response.responses)
     if (const ErrorCode error = error_of(topic.topic_id); error != ErrorCode::kNone)
-      set_error(topic, error, kStateNotChanged);
+      set_error(topic, error, why_not_changed(error));
 }
 
 // ---- work in the background
