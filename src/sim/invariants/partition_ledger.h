@@ -66,9 +66,13 @@ class PartitionLedger {
   void lost_disk(BrokerId broker);
   void damaged(BrokerId broker, int64_t first, int64_t last) {
     replicas_.at(broker).shadow.note_damage(first, last);
-    ++strikes_[broker];
+    strikes_.push_back({broker, first, last});
   }
-  int64_t strikes_on(BrokerId broker) const { return strikes_.contains(broker) ? strikes_.at(broker) : 0; }
+  struct Strike {
+    BrokerId broker;
+    int64_t first = 0, last = 0;
+  };
+  const std::vector<Strike>& strikes() const { return strikes_; }
   void repaired(BrokerId broker) { replicas_.at(broker).shadow.note_repair(); }
   // Before registered(). If this is an unclean election, checks the invariant "best log". With `may_lose`, the records that the
   // new leader lacks then stop being committed.
@@ -141,7 +145,7 @@ class PartitionLedger {
   RareEvents& rare_;
   const BrokerId victim_;
   std::map<BrokerId, ReplicaSight> replicas_;
-  std::map<BrokerId, int64_t> strikes_;  // calls of damaged()
+  std::vector<Strike> strikes_;          // calls of damaged()
   std::map<int32_t, BrokerId> leaders_;  // by epoch
   std::map<std::pair<int64_t, int32_t>, Known> known_;
   std::deque<Committed> committed_;

@@ -46,7 +46,7 @@ bool HistoryReader::prepare(Range& range) {
   if (replica == ledger().replicas().end()) return false;
   const ReplicaSight& sight = replica->second;
   request_.offset = range.offset = std::max(range.offset, sight.log_start);
-  request_.strikes = ledger().strikes_on(request_.broker);
+  request_.strikes = ledger().strikes().size();
   request_.to_leader = sight.leads && sight.epoch == request_.leader_epoch;
   request_.is_remote = range.offset < sight.shadow.start();
   request_.committed_only = reads_at_random_ && clients_.prng.chance(60);
@@ -116,7 +116,10 @@ int64_t HistoryReader::check_batches(const protocol::FetchResponse::PartitionDat
               fmt::format("the batch at {} is {}", batch.base, aborted ? "visible" : "hidden"));
   }
   if (walk.next().what == BatchFound::kCorrupt) {
-    if (ledger().strikes_on(request_.broker) > request_.strikes)
+    const auto hits_batch = [&](const PartitionLedger::Strike& strike) {
+      return strike.broker == request_.broker && strike.first <= offset && offset <= strike.last;
+    };
+    if (std::ranges::any_of(std::span(ledger().strikes()).subspan(request_.strikes), hits_batch))
       allow(clients_.rare, Allowance::kHotTail);
     else
       violate("remote read", fmt::format("the batch at {} is damaged", offset));

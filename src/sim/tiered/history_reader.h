@@ -36,7 +36,7 @@ class HistoryReader {
     BrokerId broker;
     int32_t leader_epoch = 0;
     int64_t offset = 0;
-    int64_t strikes = 0;  // on its replica, before it was sent
+    size_t strikes = 0;  // on its partition, before it was sent
     bool to_leader = false, is_remote = false, committed_only = false;
 
     Destination destination() const {
