@@ -11,6 +11,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} active controllers. Check that a majority of the controllers runs."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauPartitionsOffline
         expr: sum by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
@@ -18,6 +19,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader. Run moldau cluster health."
+          runbook: "docs/operate/alerts.md#partitions"
 
       - alert: MoldauPartitionsUnderMinIsr
         expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
@@ -25,6 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions refuse acks=all. Run moldau cluster health."
+          runbook: "docs/operate/alerts.md#partitions"
 
       - alert: MoldauUncleanLeaderElection
         # increase() misses an election before the first scrape after an outage. So also compare with the last sample
@@ -40,12 +43,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "An unclean election may have lost records. The controller's log names the partitions."
+          runbook: "docs/operate/alerts.md#partitions"
 
       - alert: MoldauLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: {severity: critical}
         annotations:
           summary: "A log directory of {{ $labels.instance }} has failed. Its log says why."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauLaneStalled
         expr: max by (job, instance) (moldau_lane_stalled) > 0
@@ -53,18 +58,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A stalled disk blocks partitions of {{ $labels.instance }}. Its log names the disk."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauCertificateExpiryImminent
         expr: moldau_tls_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
           summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} has expired or expires within a day. Replace it."
+          runbook: "docs/operate/alerts.md#clients"
 
       - alert: MoldauCertificateExpiring
         expr: moldau_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 >= 86400
         labels: {severity: warning}
         annotations:
           summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          runbook: "docs/operate/alerts.md#clients"
 
       - alert: MoldauReplicasOffline
         expr: kafka_server_replicamanager_offlinereplicacount > 0
@@ -72,6 +80,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot serve {{ $value }} replicas. Check for a full or failed disk."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauDiskFull
         expr: moldau_disk_free_bytes < moldau_disk_reserve_bytes
@@ -79,6 +88,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.directory }} on {{ $labels.instance }} is full, and its partitions refuse producers."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauDiskSpaceLow
         expr: (moldau_disk_free_bytes - moldau_disk_reserve_bytes >= 0) / moldau_disk_total_bytes < 0.1
@@ -86,6 +96,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Producers can use only {{ $value | humanizePercentage }} more of the disk of {{ $labels.directory }} on {{ $labels.instance }}."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauProduceFailing
         expr: max by (job, instance) (increase(kafka_server_brokertopicmetrics_failedproducerequests_total[3m])) > 0
@@ -93,6 +104,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps refusing produce requests. Check its log and its free disk space."
+          runbook: "docs/operate/alerts.md#clients"
 
       - alert: MoldauNodeDown
         expr: up == 0 and on (job) count by (job) (last_over_time(moldau_ready[1d]))
@@ -100,6 +112,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauNodeNotReady
         expr: moldau_ready == 0
@@ -107,6 +120,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not finish starting or stopping. Its /ready says why."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauBrokerFenced
         expr: sum by (job) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
@@ -114,6 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} brokers are down or cut off. Start or decommission them."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauMetadataStale
         expr: >-
@@ -123,6 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not follow the metadata log. Check its connection to the controllers."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauPartitionsUnderReplicated
         expr: >
@@ -132,6 +148,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions have replicas that are down or behind."
+          runbook: "docs/operate/alerts.md#partitions"
 
       - alert: MoldauPlaceholderReplicas
         expr: sum by (job) (kafka_controller_kafkacontroller_placeholderreplicacount) > 0
@@ -139,6 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} placeholders hold no data until a broker joins. Add or start brokers."
+          runbook: "docs/operate/alerts.md#partitions"
 
       - alert: MoldauNoIntactCopy
         expr: moldau_damaged_offsets{state="no_intact_copy"} > 0
@@ -146,6 +164,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No replica of {{ $labels.topic }}-{{ $labels.partition }} has offsets {{ $labels.offsets }} intact. See `moldau storage damage`."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauBrokerDegraded
         expr: max by (job) (moldau_degraded_brokers) > 0
@@ -153,6 +172,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A broker has a hung disk or a broken link. `moldau controller status` names it and the cause."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauRepairStalled
         expr: max without (state) (moldau_damaged_offsets{state!="no_intact_copy"}) > 0
@@ -160,12 +180,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not repaired offsets {{ $labels.offsets }} of {{ $labels.topic }}-{{ $labels.partition }}. Start all replicas."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauDamageFound
         expr: increase(moldau_damage_found_total[30m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damage in its logs. Check its disks."
+          runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauTierFailing
         expr: moldau_tier_failing_partitions + moldau_tier_metadata_failing + moldau_tier_reads_failing > 0
@@ -173,6 +195,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot use tiered storage. Run moldau tier describe and moldau tier check."
+          runbook: "docs/operate/alerts.md#tiered-storage"
 
       - alert: MoldauTierUploadsBehind
         expr: >-
@@ -182,12 +205,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The upload lag of {{ $labels.topic }} has grown by {{ $value }} segments in 30 minutes. They stay on the local disks."
+          runbook: "docs/operate/alerts.md#tiered-storage"
 
       - alert: MoldauTierObjectDamaged
         expr: moldau_tier_damaged_objects > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found damaged or missing objects in tiered storage. Run moldau tier describe."
+          runbook: "docs/operate/alerts.md#tiered-storage"
 
       - alert: MoldauFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) moldau_ready
@@ -195,6 +220,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses over 90% of its file descriptors. Raise the limit."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauRequestMemoryFull
         expr: moldau_request_memory_bytes / (moldau_request_memory_limit_bytes > 0) > 0.9
@@ -202,6 +228,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses over 90% of queued.max.request.bytes. Look for slow followers or disks."
+          runbook: "docs/operate/alerts.md#nodes"
 
       - alert: MoldauConsumerGroupStalled
         expr: >-
@@ -211,3 +238,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.consumergroup }} has lag and commits nothing on {{ $value }} partitions of {{ $labels.topic }}."
+          runbook: "docs/operate/alerts.md#clients"
