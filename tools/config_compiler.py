@@ -169,6 +169,21 @@ def compile_file(path, out, effects):
 HOW = {"read-only": "no", "per-broker": "per broker", "cluster-wide": "yes"}
 
 
+# The keys that Apache Kafka lacks, as patterns for each subject. A key belongs to the first subject that matches it.
+OWN_KEYS = {
+    "[healing](../operate/healing.md)": ["auto.heal.*"],
+    "[quorum acknowledgements](../operate/quorum-acks.md)": ["quorum.*"],
+    "[topic creation while brokers are missing](../operate/under-replicated-topics.md)": ["enable.under.replicated.topic.creation"],
+    "[failures and recovery](../operate/recover.md)": ["broker.*.detection.enable", "log.cleanup.paused"],
+    "the choice of leaders": ["leader.demoted.brokers", "unclean.recovery.timeout.ms"],
+    "[damaged files](../operate/damage.md)": ["log.scrub.*", "remote.skipped.offsets"],
+    "[queues](../operate/queues.md)": ["*share.delivery.backoff.*"],
+    "[client telemetry](../operate/telemetry.md)": ["telemetry.enable", "telemetry.max.series"],
+    "[schemas](../operate/schemas.md)": ["moldau.schema.*", "moldau.console.proto.dir"],
+    "[the console](../operate/console.md)": ["moldau.console.*"],
+    "the node": ["moldau.*"],
+}
+
 INTRODUCTION = """\
 # Configuration keys
 
@@ -177,29 +192,12 @@ values come from and how to change them. DescribeConfigs returns the same descri
 
 Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds these keys:
 
-| key | default | meaning |
-| --- | --- | --- |
-| `moldau.admin.listener` | `127.0.0.1:9404` | `host:port` of the [admin port](../operate/monitor.md), or `none`. Read at startup. |
-| `moldau.admin.security.protocol` | `PLAINTEXT` | `SSL` serves the admin port [over TLS](../operate/tls.md#the-admin-port). `moldau.admin.ssl.*` overrides the `ssl.*` keys there. |
-| `moldau.console.enable` | `true` | The admin port serves the web console. |
-| `moldau.console.allow.remote` | `false` | Console users on other machines may read records and make changes without a login, or log in without HTTPS. |
-| `moldau.console.hosts` | | More host names under which browsers may open the console. |
-| `moldau.console.listener.name` | chosen by the node | The brokers' listener that the console connects to. |
-| `moldau.disk.reserve.bytes` | `-1` (automatic) | The [free space that producers cannot use](../operate/disk-space.md). |
-| `moldau.lanes` | `0` (automatic) | The number of [threads for partitions and clients](../operate/configure.md#threads). |
-| `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
-| `auto.heal.enable` | `false` | [Replace lost brokers and move replicas automatically](../operate/healing.md). That page has the other `auto.heal.*` keys. |
-| `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |
-| `broker.degradation.detection.enable` | `true` | [Replace a broker that runs but cannot work](../operate/recover.md#degraded-brokers). |
-| `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
-| `group.share.delivery.backoff.ms` | `0` (off) | [Pause between the deliveries of a record](../operate/queues.md). It doubles up to `group.share.delivery.backoff.max.ms`. |
-| `log.cleanup.paused` | `false` | Pause retention and compaction, as [after a lost quorum](../operate/recover.md#lost-quorum). |
-| `log.scrub.enable` | `true` | [Check the logs for damage in the background](../operate/damage.md#the-scrubber). That page has the other `log.scrub.*` keys. |
-| `quorum.acks.opt.in` | `false` | [Only producers that request it](../operate/quorum-acks.md) get quorum acknowledgements. |
-| `quorum.required.acks` | `-1` (off) | [Acknowledge a record when this many replicas have it](../operate/quorum-acks.md). |
-| `remote.skipped.offsets` | | The [damaged remote records](../operate/damage.md#tiered-storage) of a topic that were given up. |
-| `telemetry.enable` | `false` | [Show the metrics of clients](../operate/telemetry.md), up to `telemetry.max.series` series. |
-| `unclean.recovery.timeout.ms` | `30000` | How long [an election](../operate/recover.md) waits for absent replicas when no replica is known to be complete. |
+| for | keys |
+| --- | --- |
+{own_keys}
+
+The tables below describe them. Besides, `moldau.admin.security.protocol=SSL` serves the admin port [over TLS](../operate/tls.md#the-admin-port)
+(the default is `PLAINTEXT`), and `moldau.admin.ssl.*` overrides the `ssl.*` keys there.
 
 In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione(…)` is the same in any letter case,
 `list(…)` is a list of the values, and `list+` is a list that must not be empty.
@@ -216,9 +214,23 @@ such as `listeners` and `sasl.enabled.mechanisms`. A change of those is refused,
 """
 
 
+def own_key_rows(folder):
+    """The table rows that list the schema's keys for each subject of OWN_KEYS."""
+    names = {name for path in folder.glob("*.config") for name, *_ in rows(path)}
+    for subject, patterns in OWN_KEYS.items():
+        keys = []
+        for pattern in patterns:
+            matches = sorted(fnmatch.filter(names, pattern))
+            if not matches:
+                raise SystemExit(f"config_compiler: OWN_KEYS: no key is left for {pattern}")
+            names.difference_update(matches)
+            keys += [f"`{name}`" for name in matches]
+        yield f"| {subject} | {', '.join(keys)} |"
+
+
 def document(folder, effects):
     """docs/reference/configuration.md."""
-    out = INTRODUCTION.splitlines()
+    out = INTRODUCTION.format(own_keys="\n".join(own_key_rows(folder))).splitlines()
     texts = documentation(folder / "broker.config", effects)
     for name, kind, default, valid, _, *rest in rows(folder / "broker.config"):
         effect, _ = effect_of(effects, name)
