@@ -316,6 +316,11 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
     for (const EpochEntry& entry : stored_epochs_.entries())
       if (entry.start >= range.first && entry.start < std::min(range.end, judging.epochs_end))
         log_.epochs.assign(entry.epoch, entry.start);
+    // An epoch may have begun since the last flush. Without it, this log would contradict the intact ones.
+    if (range.first < range.end && range.end == how_.witnessed.end && ends_at_witness() &&
+        log_.segments.bytes() <= how_.witnessed.bytes &&
+        log_.epochs->epoch_for_offset(range.end - 1) < how_.witnessed.last_epoch)
+      log_.epochs.assign(how_.witnessed.last_epoch, range.end - 1);
     end.valid_bytes = range.end_byte, end.next = range.end;
   };
   const auto on_batch = [&](const ScannedBatch& batch) {

@@ -318,6 +318,17 @@ TEST(LogRepairTest, ARaisedOffsetBehindDamageDoesNotRaiseTheLogEnd) {
     }
 }
 
+TEST(LogRepairTest, ADamagedTailKeepsAnEpochThatWasNeverFlushed) {
+  HarmedLog h(false, 40);
+  for (size_t batch = 29; batch < 40; ++batch) h.flip(batch);
+  h.how.only_copy = true;
+  h.how.witnessed = extent_of(*h.log);
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(extent_of(*h.log).last_epoch, LeaderEpoch(3));
+  ASSERT_TRUE(h.restore());
+  h.expect_whole();
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})
