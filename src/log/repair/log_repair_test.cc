@@ -329,6 +329,17 @@ TEST(LogRepairTest, ADamagedTailKeepsAnEpochThatWasNeverFlushed) {
   h.expect_whole();
 }
 
+TEST(LogRepairTest, RetentionLearnsNoTimestampFromADamagedSegment) {
+  HarmedLog h;
+  h.options.retention_ms = 1'000'000;
+  ASSERT_TRUE(h.open(h.end));
+  h.flip(9, 16, 4);  // the magic byte
+  ASSERT_TRUE(h.retain(h.end));
+  h.scrub();
+  ASSERT_TRUE(h.restore());
+  EXPECT_EQ(h.find(0).value().value().offset, Offset(0));
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})

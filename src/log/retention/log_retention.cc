@@ -83,8 +83,8 @@ DeletionVerdict RetentionScan::judge(Candidate& candidate) {
     error_ = max.error().error;
     return verdict;
   }
-  candidate.max = max.value_or(SegmentSearch::MaxTimestamp{});
-  candidate.facts.age = segment_age(candidate.max->timestamp, candidate.touched_ms, now_ms_);
+  if (max) candidate.max = *max;  // the segment keeps this, so damage must leave it unknown
+  candidate.facts.age = segment_age(max ? max->timestamp : -1, candidate.touched_ms, now_ms_);
   return judge_deletion(options_, bounds_, candidate.facts);
 }
 
