@@ -446,7 +446,8 @@ io::IoStatus LogLoader::complete_epochs() {
     view.stem = log.segments[i].path(how_.directory, "");
     const auto first = SegmentSearch(&files_, view, SegmentSearch::Waiting::kAllowed).frame_at(0);
     if (!first && !first.error().corrupt) return std::unexpected(first.error().error.value_or(io::IoError{}));
-    if (!first || (*first)->leader_epoch.value < 0) return {};  // of a format without epochs
+    if (!first || (*first)->leader_epoch.value < 0) return {};           // of a format without epochs
+    if (log.epochs->epoch_for_offset((*first)->base_offset)) return {};  // only a gap lies before the history
     break;
   }
   log.epochs.clear();

@@ -340,6 +340,22 @@ TEST(LogRepairTest, RetentionLearnsNoTimestampFromADamagedSegment) {
   EXPECT_EQ(h.find(0).value().value().offset, Offset(0));
 }
 
+TEST(LogRepairTest, AGapAtTheLogStartIsNoReasonToRebuildTheEpochs) {
+  test::Fixture f;
+  ASSERT_TRUE(f.open(Offset(0), true));
+  int64_t size = 0;
+  for (const int32_t epoch : {0, 1, 2, 4}) {
+    const auto batch = test::make_batch({.base_offset = 3 + epoch, .leader_epoch = epoch});
+    size = std::ssize(batch);
+    ASSERT_TRUE(f.follow(batch));
+  }
+  ASSERT_TRUE(f.log->roll(f.now) && f.flush());
+  f.disk->flip_bit(std::string(test::kDirectory) + "/" + offset_file_name(Offset(0), kLogSuffix), size + 15,
+                   1);
+  ASSERT_TRUE(f.open(f.log->log_end()));
+  EXPECT_EQ(f.log->leader_epochs().epoch_for_offset(Offset(5)), LeaderEpoch(2));
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})
