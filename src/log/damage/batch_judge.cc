@@ -4,6 +4,18 @@
 #include <bit>
 
 namespace moldau {
+namespace {
+
+constexpr int64_t kSectorBytes = 512;
+
+// Whether the bytes of its base offset in its first sector are zero, and it would fit before `successor` with others.
+bool may_have_zeroed_offset(const ScannedBatch& batch, Offset successor) {
+  const int64_t intact_bytes = std::max<int64_t>(8 - (kSectorBytes - (batch.position % kSectorBytes)), 0);
+  const int64_t step = int64_t{1} << (8 * intact_bytes);
+  return batch.frame.base_offset.value < step && successor - batch.frame.next_offset() >= step;
+}
+
+}  // namespace
 
 BatchJudge::BatchJudge(JudgeRules rules, int64_t position, Visitor visitor)
     : rules_(std::move(rules)),
@@ -70,7 +82,6 @@ void BatchJudge::decide() {
 }
 
 bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
-  constexpr int64_t kSectorBytes = 512;
   const BatchFrame& frame = batch.frame;
   if (!may_follow(frame)) return true;
   if (rules_.batch_end_position >= 0 &&
@@ -87,7 +98,8 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
   // A zeroed sector that ends in the base offset lowers it. Between gaps, only a successor that adjoins can rule that out.
   const Offset successor = waiting_.empty() ? rules_.end : waiting_[0].frame.base_offset;
   if (after_damage && batch.position % kSectorBytes > kSectorBytes - int64_t{kBatchOverhead} &&
-      successor != kBeyondAnyOffset && frame.next_offset() < successor && !(dense && before_damage))
+      successor != kBeyondAnyOffset && frame.next_offset() < successor &&
+      (!(dense && before_damage) || may_have_zeroed_offset(batch, successor)))
     return true;
   if (dense && jumps && before_damage && !after_damage) return true;
   if (waiting_.empty())

@@ -90,6 +90,18 @@ TEST(BatchJudge, DistrustsABaseOffsetThatAZeroedSectorHasLowered) {
   EXPECT_EQ(judge.ranges().front().end, Offset(5000));
 }
 
+TEST(BatchJudge, KeepsABatchBetweenDamageUnlessItsOffsetMayBeZeroed) {
+  for (const int64_t offset : {0, 71}) {
+    BatchJudge judge({.base = Offset(0), .end = Offset(73), .compacted = false}, 0, {});
+    ScannedBatch batch{.frame = {.size = 100}, .position = 503};
+    batch.frame.magic = kMagic2;
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    judge.add(batch);
+    judge.finish(700);
+    EXPECT_EQ(judge.ranges().at(0).end, Offset(offset == 0 ? 73 : 71));
+  }
+}
+
 TEST(BatchJudge, TheSameWrongBitInTwoNeighboursIsNoEpoch) {
   BatchJudge judge({.epochs_end = Offset(0)}, 0, {});
   ScannedBatch batch{.frame = {.size = 100}};
