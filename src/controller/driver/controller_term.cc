@@ -177,7 +177,10 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
   work_.elect_soon();
   const BrokerId id(heartbeat.broker_id);
   const Instant at = now();
-  const bool changed = options_.degradation_detection && degraded_.add(heartbeat, at);
+  const bool changed =
+      options_.degradation_detection &&
+      degraded_.add(heartbeat, at,
+                    degraded_.is_missed(id) && derived_.index().leads_alone(replay_.image(), id));
   const DegradedBrokers::Verdict* verdict = degraded_.find(id);
   if (verdict) reached<"a broker is degraded">();
   if (changed)

@@ -98,6 +98,15 @@ const ClusterIndex::Partitions& ClusterIndex::carried_by(BrokerId broker) const 
   return it == carried_.end() ? kNone : it->second;
 }
 
+bool ClusterIndex::leads_alone(const ClusterImage& image, BrokerId broker) const {
+  const auto is_other = [&](int32_t id) { return id != broker.value && id >= 0; };  // not a placeholder
+  return leads_any(broker) && std::ranges::none_of(carried_by(broker), [&](const TopicPartition& which) {
+           const PartitionRegistration* partition = image.partition(which);
+           return partition && partition->leader == broker &&
+                  std::ranges::any_of(partition->replicas.raw(), is_other);
+         });
+}
+
 int64_t ClusterIndex::led_by(BrokerId broker) const {
   const auto it = led_.find(broker);
   return it == led_.end() ? 0 : it->second;

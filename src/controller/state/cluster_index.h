@@ -34,6 +34,8 @@ class ClusterIndex {
   const Partitions& with_conflicts() const { return conflicts_; }
   bool leads_any(BrokerId broker) const { return led_by(broker) > 0; }
   int64_t led_by(BrokerId broker) const;  // how many partitions
+  // It leads partitions, and none has another replica. This reads its partitions.
+  bool leads_alone(const ClusterImage& image, BrokerId broker) const;
 
   // A topic whose name is the same once '.' and '_' are; empty: none. Metrics confuse such names.
   std::string_view colliding_topic(std::string_view name) const;

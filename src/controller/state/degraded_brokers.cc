@@ -14,7 +14,7 @@ constexpr Duration kRelapseTime = std::chrono::minutes(15);  // also the longest
 
 }  // namespace
 
-bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now) {
+bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now, bool leads_alone) {
   const BrokerId id(heartbeat.broker_id);
   const Duration deadline = degraded_deadline();
   Broker& broker = brokers_[id];
@@ -24,6 +24,7 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   broker.heard = latest_heartbeat_ = now;
   broker.silent = heartbeat.silent_leaders;
   broker.reached = heartbeat.reached_leaders;
+  if (!broker.verdict) broker.leads_alone = leads_alone;
   broker.stalled_ms = heartbeat.stalled_ms;
   if (heartbeat.stalled_ms > 0) broker.stalled_at = now;
   if (broker.stalled_at < now - 2 * deadline) broker.stalled_at.reset();
@@ -70,7 +71,8 @@ std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
   const auto witnesses = witnesses_against(id, now);
   if (witnesses.size() >= 2)
     return fmt::format("brokers {} cannot fetch from it", fmt::join(witnesses, ", "));
-  if (!witnesses.empty() && !is_reached(id, now) && is_reached(BrokerId(witnesses.front()), now))
+  if (!witnesses.empty() && !broker.leads_alone && !is_reached(id, now) &&
+      is_reached(BrokerId(witnesses.front()), now))
     return fmt::format("broker {} cannot fetch from it", witnesses.front());
   for (const auto& silent : broker.silent) {
     const auto at = brokers_.find(BrokerId(silent.broker_id));
@@ -84,9 +86,12 @@ std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
     };
     const bool has_more_trouble =
         leader.verdict || leader.stalled_at || leader.silent.size() > broker.silent.size();
-    if (is_steady(leader) && !has_more_trouble && is_reached(at->first, now) &&
-        std::ranges::none_of(brokers_, agrees))
+    if (!is_steady(leader) || has_more_trouble || std::ranges::any_of(brokers_, agrees)) continue;
+    if (is_reached(at->first, now))
       return fmt::format("it cannot fetch from broker {}, although others can", silent.broker_id);
+    if (leader.leads_alone)
+      return fmt::format("it cannot reach broker {}, whose partitions have no other replica",
+                         silent.broker_id);
   }
   return {};
 }
@@ -98,6 +103,10 @@ bool DegradedBrokers::Broker::misses(BrokerId leader) const {
 bool DegradedBrokers::misses(BrokerId follower, BrokerId leader) const {
   const auto at = brokers_.find(follower);
   return at != brokers_.end() && at->second.misses(leader);
+}
+
+bool DegradedBrokers::is_missed(BrokerId id) const {
+  return std::ranges::any_of(brokers_, [&](const auto& entry) { return entry.second.misses(id); });
 }
 
 bool DegradedBrokers::leads_well(BrokerId id) const {

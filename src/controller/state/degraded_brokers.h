@@ -32,7 +32,8 @@ class DegradedBrokers {
   explicit DegradedBrokers(Duration hold) : hold_(hold) {}
 
   // True if the broker has become degraded, or has recovered.
-  bool add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now);
+  // `leads_alone`: it leads partitions, and none has another replica. It matters only while is_missed().
+  bool add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now, bool leads_alone = false);
 
   const Verdict* find(BrokerId id) const;  // null: it is not degraded
   bool is_sound(BrokerId id) const;        // it was heard lately, and shows no sign of trouble
@@ -41,6 +42,7 @@ class DegradedBrokers {
   bool was_stalled(BrokerId id) const;              // lately, however briefly
   bool is_reached(BrokerId id, Instant now) const;  // by some follower
   bool leads_well(BrokerId id) const;               // even if it cannot follow
+  bool is_missed(BrokerId id) const;                // by some other broker
   bool misses(BrokerId follower, BrokerId leader) const;
 
  private:
@@ -54,6 +56,7 @@ class DegradedBrokers {
     std::vector<int32_t> reached = {};
     std::optional<Verdict> verdict = {};
     Instant recovered = Instant::min();
+    bool leads_alone = false;  // before a verdict took its other leaderships
     int relapses = 0;
     bool has_relapsed = false;  // before this verdict, or while it was held
 

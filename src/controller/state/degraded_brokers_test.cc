@@ -14,13 +14,14 @@ struct DegradedBrokersTest : testing::Test {
     for (const Instant end = now + time; now < end; now += 1s)
       for (auto& [id, beat] : beats) {
         beat.broker_id = id;
-        brokers.add(beat, now);
+        brokers.add(beat, now, id == leads_alone);
       }
   }
   bool is_degraded(int32_t id) const { return brokers.find(BrokerId(id)) != nullptr; }
 
   DegradedBrokers brokers{20s};
   std::map<int32_t, protocol::BrokerHeartbeatRequest> beats{{1, {}}, {2, {}}, {3, {}}};
+  int32_t leads_alone = -1;
   Instant now;
 };
 
@@ -102,6 +103,17 @@ TEST_F(DegradedBrokersTest, AnOnlyFollowerCountsIfItIsReached) {
   beats[1].reached_leaders = {2};
   run_for(10s);
   EXPECT_TRUE(is_degraded(1) && brokers.is_sound(BrokerId(2)));
+  leads_alone = 1;
+  run_for(60s);
+  EXPECT_TRUE(is_degraded(1) && !is_degraded(2)) << "the verdict has taken its other leaderships";
+}
+
+TEST_F(DegradedBrokersTest, TheWitnessGivesWayToALeaderThatNobodyCanReplace) {
+  beats[2].silent_leaders = {{1, 9000}};
+  beats[1].reached_leaders = {2};
+  leads_alone = 1;
+  run_for(60s);
+  EXPECT_TRUE(is_degraded(2) && !is_degraded(1));
 }
 
 TEST_F(DegradedBrokersTest, WitnessesDegradeOneBrokerAtATime) {
