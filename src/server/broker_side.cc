@@ -211,9 +211,9 @@ void BrokerSide::build_partitions() {
 void BrokerSide::build_tier() {
   std::vector<std::string> roots;
   for (size_t i = 0; i < directories_->roots(); ++i) roots.push_back(directories_->root(i).root());
-  tier_ = std::make_unique<TierSide>(TierSide::Parts{
-      runtime_, options_.given, *partitions_, parts_.controller, parts_.peers, parts_.disks.files(),
-      options_.node_id, options_.inter_broker_listener_name, std::move(roots)});
+  tier_ = std::make_unique<TierSide>(
+      TierSide::Parts{runtime_, options_.given, *partitions_, parts_.controller, links_, parts_.disks.files(),
+                      options_.node_id, options_.inter_broker_listener_name, std::move(roots)});
 }
 
 void BrokerSide::build_share_state() {

@@ -15,11 +15,16 @@ class LinkWatch::WatchedPeer final : public ports::Peer {
       : lane_(lane), progress_(std::move(progress)), peer_(std::move(peer)) {}
 
   void send(ports::PeerRequest request) override {
-    ++in_flight_;
-    if (progress_->waits_since.load() == Instant::max()) progress_->waits_since = lane_.clock().now();
-    request.done = [this, done = std::move(request.done)](Result<ports::PeerReply> reply) mutable {
-      --in_flight_;
-      if (reply) progress_->waits_since = in_flight_ > 0 ? lane_.clock().now() : Instant::max();
+    const int urgent = request.key == protocol::ApiKey::kFetch ? 0 : 1;  // a fetch may wait for records
+    in_flight_ += urgent;
+    if (urgent > 0) begin_wait();
+    request.done = [this, urgent, done = std::move(request.done)](Result<ports::PeerReply> reply) mutable {
+      in_flight_ -= urgent;
+      if (reply) {
+        progress_->responded = lane_.clock().now();
+        progress_->waits_since = Instant::max();
+      }
+      if (!reply || in_flight_ > 0) begin_wait();
       done(std::move(reply));
     };
     peer_->send(std::move(request));
@@ -30,6 +35,10 @@ class LinkWatch::WatchedPeer final : public ports::Peer {
   const io::Endpoint& at() const override { return peer_->at(); }
 
  private:
+  void begin_wait() {
+    if (progress_->waits_since.load() == Instant::max()) progress_->waits_since = lane_.clock().now();
+  }
+
   io::Lane& lane_;
   const std::shared_ptr<Progress> progress_;
   const std::unique_ptr<ports::Peer> peer_;
@@ -47,14 +56,14 @@ std::unique_ptr<ports::Peer> LinkWatch::open(io::Lane& lane, const io::Endpoint&
   return peer;
 }
 
-std::vector<io::Endpoint> LinkWatch::take_suspects(Instant late) {
-  std::vector<io::Endpoint> suspects;
+std::vector<std::shared_ptr<LinkWatch::Progress>> LinkWatch::take_suspects(Instant late) {
+  std::vector<std::shared_ptr<Progress>> suspects;
   const std::scoped_lock lock(mutex_);
   for (const auto& each : watched_) {
     const auto progress = each.lock();
     if (!progress || progress->waits_since.load() > late) continue;
     progress->waits_since = Instant::max();
-    suspects.push_back(progress->at);
+    suspects.push_back(progress);
   }
   return suspects;
 }
@@ -64,11 +73,13 @@ std::map<BrokerId, Duration> LinkWatch::review() {
   const ClusterImage& image = *p_.image();
   const Instant now = p_.lane.clock().now(), late = now - std::chrono::seconds(1);
   std::erase_if(probes_, [&](const auto& entry) {
-    return entry.second.has_succeeded || !address_of(image, entry.first, p_.listener);
+    const Probe& probe = entry.second;
+    return probe.has_succeeded || probe.cause->responded.load() >= probe.since ||
+           !address_of(image, entry.first, p_.listener);
   });
-  for (const io::Endpoint& suspect : take_suspects(late))
+  for (const auto& suspect : take_suspects(late))
     image.brokers().for_each([&](BrokerId id, const BrokerRegistration& /*broker*/) {
-      if (address_of(image, id, p_.listener) == suspect) probes_.try_emplace(id, p_, id);
+      if (address_of(image, id, p_.listener) == suspect->at) probes_.try_emplace(id, p_, id, suspect);
     });
   std::map<BrokerId, Duration> silent;
   for (auto& [id, probe] : probes_) {

@@ -1,7 +1,8 @@
 // LinkWatch: finds the brokers that this one needs but cannot reach, although it may follow none of their partitions.
 //
 // A request may be slow for its own reasons. So a late or failed one only starts a probe on another connection, which is repeated
-// until the broker responds or is fenced. Owner: the lane in its parts. Any lane may call open().
+// until the broker responds on either, or is fenced.
+// Owner: the lane in its parts. Any lane may call open().
 #pragma once
 #include <atomic>
 #include <mutex>
@@ -25,18 +26,20 @@ class LinkWatch final : public ports::PeersPort {
   struct Progress {
     io::Endpoint at;
     std::atomic<Instant> waits_since = Instant::max();  // for any response; a failure does not end it
+    std::atomic<Instant> responded = Instant::min();
   };
   struct Probe {
-    Probe(const BrokerLink::Parts& parts, BrokerId broker)
-        : link(parts, broker), since(parts.lane.clock().now()) {}
+    Probe(const BrokerLink::Parts& parts, BrokerId broker, std::shared_ptr<const Progress> suspect)
+        : link(parts, broker), cause(std::move(suspect)), since(parts.lane.clock().now()) {}
 
     BrokerLink link;
+    std::shared_ptr<const Progress> cause;
     Instant since;
     bool in_flight = false, has_succeeded = false;
   };
   class WatchedPeer;
 
-  std::vector<io::Endpoint> take_suspects(Instant late);
+  std::vector<std::shared_ptr<Progress>> take_suspects(Instant late);
 
   const BrokerLink::Parts p_;
   std::mutex mutex_;

@@ -44,6 +44,36 @@ def test_a_leader_that_cannot_reach_the_transaction_coordinator_is_replaced(cont
     producer.commit_transaction(60)
 
 
+def test_a_coordinator_that_cannot_reach_an_only_replica_is_replaced(context):
+    cluster = hosts(context, 4, overrides={"transaction.state.log.num.partitions": "1"})
+    create_topic(cluster.start(), "t", "2", "min.insync.replicas=1")
+    create_topic(cluster, "__transaction_state", "4:1:3")
+    producer = rdkafka.producer(cluster.brokers[1], transactional_id="p")
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    producer.produce("t", b"x")
+    assert producer.flush(30) == 0
+    cut_off(cluster, 2, [4])
+    producer.commit_transaction(60)
+    wait_until_out(cluster, "__transaction_state", 4)
+    wait_until(lambda: len(served(cluster, "t")) == 1, 30, "the committed record")
+
+
+def test_uploads_go_on_without_a_link_to_the_leader_of_their_metadata(context, tmp_path):
+    cluster = hosts(context, 4, overrides={"remote.log.storage.system.enable": "true", "rsm.config.storage.root": str(tmp_path),
+                                           "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
+                                           "remote.log.manager.task.interval.ms": "1000"}).start()
+    create_topic(cluster, "__remote_log_metadata", "4:1:3", "retention.ms=-1")
+    create_topic(cluster, "t", "2:1:3", "remote.storage.enable=true", "segment.bytes=1048576")
+
+    def upload():
+        closed, _ = rdkafka.produce_all(cluster, "t", [{"value": bytes(600_000)}] * 2)
+        wait_until(lambda: moldau_json(cluster.brokers[1], "tier describe t")["partitions"][0]["last_tiered"] == closed, 60, "the upload")
+    upload()
+    cut_off(cluster, 2, [4])
+    upload()
+
+
 def test_the_clients_of_a_leader_that_is_cut_off_find_the_new_one(context):
     cluster = hosts(context, 4).start()
     create_topic(cluster, "t", "2:3:4")
