@@ -49,6 +49,7 @@ struct FetchLimits {
   bool by_rack = false;          // replica.selector.class: consumers are sent to a follower in their rack
   // Limits the segment files that responses keep open. Null: no limit.
   std::shared_ptr<ports::ResponseFiles> files = nullptr;
+  Duration max_wait = Duration::max();  // moldau.fetch.max.wait.ms
 };
 
 // What only a broker has. The handlers that use it stand in the brokers' table; only a broker has such listeners.

@@ -77,6 +77,7 @@ std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const No
                                                                 .forwarding = parts.controllers.forwarding(),
                                                                 .auto_create = auto_create_options(options)});
   services->fetch_limits.max_bytes = static_cast<int32_t>(options.integer("fetch.max.bytes"));
+  services->fetch_limits.max_wait = from_ms(options.integer("moldau.fetch.max.wait.ms"));
   services->fetch_limits.by_rack = !options.text("replica.selector.class").empty();
   services->unstable_api_versions = options.boolean("unstable.api.versions.enable");
   services->max_described_partitions =

@@ -178,6 +178,7 @@ ports::FetchRequest port_request(const Fetch& fetch) {
   } else {
     wanted.read_committed = request.isolation_level == kReadCommitted;
     wanted.any_replica = fetch.call.version() >= 11;  // whoever could be told of a follower
+    wanted.max_wait = std::min(wanted.max_wait, fetch.services.fetch_limits.max_wait);
     if (fetch.services.fetch_limits.by_rack) wanted.rack = fetch.rack;
   }
   return wanted;
