@@ -1,9 +1,9 @@
-// ChildProcess: one run of this program that the playground has started.
+// ChildProcess: a process that the playground or a test run has started.
 //   1. It signals only a child that it has not reaped, so the process id cannot belong to another process.
 //   2. The child ends with this object, and with the playground's process even if that is killed.
-//   3. The child has its own process group: Ctrl-C reaches only the playground, which then stops it.
 // The process must have one thread, and must not ignore SIGCHLD.
 #pragma once
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +11,8 @@
 #include "base/result.h"
 
 namespace moldau::cli::playground {
+
+Result<std::string> path_of_this_program();
 
 class ChildProcess {
  public:
@@ -20,7 +22,11 @@ class ChildProcess {
   ChildProcess& operator=(const ChildProcess&) = delete;
 
   // Runs `arguments` (the first is the program) in `folder`, and appends its output to `log`.
+  // It has its own process group: Ctrl-C reaches only the playground, which then stops it.
   Status start(std::vector<std::string> arguments, const std::string& folder, const std::string& log);
+  // Runs `arguments` as a shell would, with this process's streams and process group. The child first calls `prepare`, and
+  // ends if that fails.
+  Status start(std::vector<std::string> arguments, const std::function<bool()>& prepare);
   void signal(int number) const;
   // Takes notice of pauses and of the end. Returns the wait status once, when the child has ended.
   std::optional<int> update();

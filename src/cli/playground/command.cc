@@ -3,13 +3,14 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
-#include <filesystem>
+#include <cstdlib>
 #include <ostream>
 #include <sstream>
 #include <thread>
 
 #include "base/escape.h"
 #include "cli/command_line.h"
+#include "cli/playground/description.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
 #include "cli/playground/supervisor.h"
@@ -17,6 +18,13 @@
 
 namespace moldau::cli::playground {
 namespace {
+
+constexpr std::string_view kPlaygroundProperties =
+    "default.replication.factor=3\n"
+    "min.insync.replicas=2\n"
+    "remote.log.storage.system.enable=true\n"
+    "rsm.config.storage.root=../bucket\n"
+    "rlmm.config.remote.log.metadata.topic.num.partitions=3\n";
 
 class Command {
  public:
@@ -80,6 +88,8 @@ class Command {
   }
 
   Status execute() {
+    if (const char* run = std::getenv(kRunFolderVariable); run && verb_ && setup_.folder.empty())
+      setup_.folder = run;
     TRY_ASSIGN(setup_.folder, resolve_folder(setup_.folder));
     if (!verb_) return run_playground();
     if (setup_.fresh || !setup_.overrides.empty() || setup_.ports != Ports{})
@@ -91,23 +101,37 @@ class Command {
   Status run_playground() {
     TRY(check_ports(setup_.ports));
     TRY(check_overrides(setup_.overrides));
-    std::error_code error;
-    setup_.program = std::filesystem::read_symlink("/proc/self/exe", error).string();
-    if (error)
-      return fail(ErrorCode::kUnknownServerError,
-                  "cannot find this program: /proc/self/exe: " + error.message());
-    const auto on_ready = [this](const Snapshot& snapshot) {
-      print_snapshot(snapshot);
-      if (format_ == "table")
-        out_ << "\nThe playground is ready. Ctrl-C ends it. In another terminal, try:\n"
-             << "  moldau cluster health"
-             << (setup_.ports.bootstrap == Ports{}.bootstrap
-                     ? ""
-                     : " -b " + loopback_address(setup_.ports.bootstrap))
-             << "\n  moldau playground --help\n";
-      out_.flush();
-    };
-    return supervise(setup_, {on_ready, [this](const std::string& event) { warn(event); }});
+    TRY_ASSIGN(setup_.program, path_of_this_program());
+    setup_.properties = kPlaygroundProperties;
+    const auto report = [this](const std::string& event) { warn(event); };
+    Supervisor supervisor(setup_, {report, report});
+    Status started = start(supervisor);
+    if (started && supervisor.stop_signal() == 0) {
+      print_ready(supervisor.snapshot());
+      supervisor.serve([] { return false; });
+    }
+    supervisor.stop_nodes();
+    return started;
+  }
+
+  // The default of quorum.required.acks cannot be in a node's file.
+  Status start(Supervisor& supervisor) const {
+    TRY(supervisor.start_nodes());
+    if (is_configured(setup_.folder)) return {};
+    TRY(supervisor.run_client({"config", "alter", "broker", "default", "--set", "quorum.required.acks=2"}));
+    return supervisor.stop_signal() == 0 ? mark_configured(setup_.folder) : Status();
+  }
+
+  void print_ready(const Snapshot& snapshot) {
+    print_snapshot(snapshot);
+    if (format_ == "table")
+      out_ << "\nThe playground is ready. Ctrl-C ends it. In another terminal, try:\n"
+           << "  moldau cluster health"
+           << (setup_.ports.bootstrap == Ports{}.bootstrap
+                   ? ""
+                   : " -b " + loopback_address(setup_.ports.bootstrap))
+           << "\n  moldau playground --help\n";
+    out_.flush();
   }
 
   Result<Snapshot> call(const Request& request) const {
@@ -144,22 +168,7 @@ class Command {
   }
 
   void print_snapshot(const Snapshot& snapshot) {
-    const Ports& ports = snapshot.ports;
-    Table nodes{"nodes", {"node", "state", "pid", "broker", "admin", "log"}, {}};
-    for (int id = 1; id <= kNodeCount; ++id) {
-      const Snapshot::Node& node = snapshot.node(id);
-      nodes.rows.push_back({id, name_of(node.state), node.pid > 0 ? Cell(node.pid) : Cell(),
-                            loopback_address(ports.broker_of(id)), loopback_address(ports.admin_of(id)),
-                            node_log(setup_.folder, id)});
-    }
-    const Cell console =
-        snapshot.has_console ? Cell("http://" + loopback_address(ports.admin) + "/") : Cell();
-    print(out_, format_ == "json" ? Format::kJson : Format::kTable,
-          Description{{{"bootstrap_server", loopback_address(ports.bootstrap)},
-                       {"admin", loopback_address(ports.admin)},
-                       {"console", console},
-                       {"folder", setup_.folder}},
-                      {std::move(nodes)}});
+    print(out_, format_ == "json" ? Format::kJson : Format::kTable, describe_nodes(snapshot, setup_.folder));
   }
 
   void warn(std::string_view message) {

@@ -44,7 +44,10 @@ std::string encode_response(const Result<Snapshot>& response) {
   std::string text = fmt::format("ok {} {}", response->ports.bootstrap, response->ports.admin);
   for (const Snapshot::Node& node : response->nodes)
     text += fmt::format(" {} {}", name_of(node.state), node.pid);
-  return response->has_console ? text + " console" : text;
+  text += response->has_console ? " console" : " -";
+  for (const NodePorts& node : response->ports.chosen)
+    text += fmt::format(" {} {} {}", node.broker, node.controller, node.admin);
+  return text;
 }
 
 Result<Snapshot> decode_response(std::string_view text) {
@@ -62,7 +65,9 @@ Result<Snapshot> decode_response(std::string_view text) {
     if (valid) node.state = static_cast<NodeState>(name - std::begin(kStateNames));
   }
   snapshot.has_console = in >> word && word == "console";
-  if (!valid)
+  for (NodePorts node; in >> node.broker >> node.controller >> node.admin;)
+    snapshot.ports.chosen.push_back(node);
+  if (!valid || snapshot.ports.node_count() > kNodeCount)
     return fail(ErrorCode::kCorruptMessage,
                 "the playground's response cannot be read; is it of another release?");
   return snapshot;
@@ -102,7 +107,7 @@ Progress progress_of(const Request& request, const Snapshot& snapshot) {
   const auto active = std::ranges::count_if(snapshot.nodes, [](const Snapshot::Node& node) {
     return node.state == NodeState::kStarting || node.state == NodeState::kRunning;
   });
-  return active > kNodeCount / 2 ? Progress::kPending : Progress::kNeedsMajority;
+  return active > snapshot.ports.node_count() / 2 ? Progress::kPending : Progress::kNeedsMajority;
 }
 
 }  // namespace moldau::cli::playground

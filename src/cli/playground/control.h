@@ -32,7 +32,7 @@ struct Snapshot {
     bool operator==(const Node&) const = default;
   };
   Ports ports;
-  std::array<Node, kNodeCount> nodes;
+  std::array<Node, kNodeCount> nodes;  // those beyond ports.node_count() stay stopped
   bool has_console = false;
 
   const Node& node(int id) const { return nodes.at(static_cast<size_t>(id - 1)); }

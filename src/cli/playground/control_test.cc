@@ -19,6 +19,12 @@ TEST(PlaygroundControl, MessagesSurviveEncoding) {
   EXPECT_EQ(decode_response(encode_response(invalid_request("not now"))).error().message, "not now");
 }
 
+TEST(PlaygroundControl, ASingleNodeHasItsOwnPortsAndIsAMajority) {
+  const Snapshot snapshot{{.chosen = {{7, 5, 9}}}, {{{kStarting, 11}}}};
+  EXPECT_EQ(decode_response(encode_response(snapshot)).value(), snapshot);
+  EXPECT_EQ(progress_of({Verb::kStart, 1}, snapshot), Progress::kPending);
+}
+
 TEST(PlaygroundControl, OnlyTheThreeNodesCanBeNamed) {
   for (const char* text : {"", "kill", "kill 0", "kill -1", "kill 4", "kill 12345", "kill 1 ", "reboot 1"})
     EXPECT_FALSE(decode_request(text)) << text;
@@ -56,9 +62,9 @@ TEST(PlaygroundControl, StartWaitsOnlyIfTheNodeCanBecomeReady) {
 
 TEST(PlaygroundLayout, PortRangesAndOverridesAreChecked) {
   EXPECT_TRUE(check_ports({}));
-  for (const Ports ports : {Ports{100, 107}, Ports{104, 100}, Ports{65529, 1}})
+  for (const Ports& ports : {Ports{100, 107}, Ports{104, 100}, Ports{65529, 1}})
     EXPECT_TRUE(check_ports(ports));
-  for (const Ports ports :
+  for (const Ports& ports :
        {Ports{100, 106}, Ports{103, 100}, Ports{65530, 1}, Ports{0, 100}, Ports{1, INT32_MAX}})
     EXPECT_FALSE(check_ports(ports));
   EXPECT_TRUE(check_overrides({"num.partitions=3"}));

@@ -84,13 +84,14 @@ Result<io::Descriptor> lock_folder(const std::string& folder) {
                   folder));
 }
 
-Status prepare_nodes(const std::string& folder, const Ports& ports, bool fresh) {
+Status prepare_nodes(const std::string& folder, const Ports& ports, const std::string& properties,
+                     bool fresh) {
   if (fresh) TRY(remove_tree(configured_marker(folder)));
   TRY(prepare_directory(folder + "/bucket", fresh));
-  for (int node = 1; node <= kNodeCount; ++node) {
+  for (int node = 1; node <= ports.node_count(); ++node) {
     const std::string path = node_folder(folder, node);
     TRY(prepare_directory(path, fresh));
-    TRY(write_file(path + "/server.properties", node_properties(ports, node)));
+    TRY(write_file(path + "/server.properties", node_properties(ports, node) + properties));
   }
   return {};
 }

@@ -40,7 +40,7 @@ Status check_overrides(const std::vector<std::string>& overrides) {
       return invalid_request(fmt::format("--override {}: must be key=value", text));
     if (std::ranges::find(kOwnKeys, config::trim(text.substr(0, equals))) != std::end(kOwnKeys))
       return invalid_request(fmt::format(
-          "--override {}: the playground sets this key; see --port, --admin-port and --dir", text));
+          "--override {}: this command sets the key itself; see its --help, or use moldau start", text));
   }
   return {};
 }
@@ -59,9 +59,17 @@ std::string loopback_address(int port) {
   return fmt::format("127.0.0.1:{}", port);
 }
 
+std::string bootstrap_servers(const Ports& ports) {
+  if (ports.forwards()) return loopback_address(ports.bootstrap);
+  std::string list;
+  for (const NodePorts& node : ports.chosen)
+    list += (list.empty() ? "" : ",") + loopback_address(node.broker);
+  return list;
+}
+
 std::string node_properties(const Ports& ports, int node) {
   std::string voters;
-  for (int id = 1; id <= kNodeCount; ++id)
+  for (int id = 1; id <= ports.node_count(); ++id)
     voters += fmt::format("{}{}@{}", id > 1 ? "," : "", id, loopback_address(ports.controller_of(id)));
   return fmt::format(
       "# moldau playground rewrites this file at each start.\n"
@@ -73,15 +81,10 @@ std::string node_properties(const Ports& ports, int node) {
       "controller.quorum.voters={3}\n"
       "moldau.admin.listener={4}\n"
       "log.dirs=data\n"
-      "default.replication.factor=3\n"
-      "min.insync.replicas=2\n"
       "enable.under.replicated.topic.creation=true\n"
       "broker.heartbeat.interval.ms=500\n"
       "broker.session.timeout.ms=6000\n"
-      "log.retention.check.interval.ms=30000\n"
-      "remote.log.storage.system.enable=true\n"
-      "rsm.config.storage.root=../bucket\n"
-      "rlmm.config.remote.log.metadata.topic.num.partitions=3\n",
+      "log.retention.check.interval.ms=30000\n",
       node, loopback_address(ports.broker_of(node)), loopback_address(ports.controller_of(node)), voters,
       loopback_address(ports.admin_of(node)));
 }

@@ -1,4 +1,4 @@
-// The ports, files and configuration of the playground's three nodes. Pure.
+// The ports, files and configuration of the nodes of a playground or a test run. Pure.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -9,16 +9,29 @@
 
 namespace moldau::cli::playground {
 
-inline constexpr int kNodeCount = 3;  // their ids are 1, 2 and 3
+inline constexpr int kNodeCount = 3;  // their ids are 1, 2 and 3; a test run may have only the first
+
+struct NodePorts {
+  int broker = 0, controller = 0, admin = 0;
+  bool operator==(const NodePorts&) const = default;
+};
 
 // The playground itself listens on the two first ports and forwards to a node that runs. The nodes use the ports that follow.
+// A test run forwards nothing, and has ports that the system chose.
 struct Ports {
   int bootstrap = 9092;
   int admin = 9404;
+  std::vector<NodePorts> chosen;
 
-  int broker_of(int node) const { return bootstrap + node; }
-  int controller_of(int node) const { return bootstrap + kNodeCount + node; }
-  int admin_of(int node) const { return admin + node; }
+  bool forwards() const { return chosen.empty(); }
+  int node_count() const { return forwards() ? kNodeCount : static_cast<int>(chosen.size()); }
+  NodePorts of(int node) const {
+    return forwards() ? NodePorts{bootstrap + node, bootstrap + kNodeCount + node, admin + node}
+                      : chosen.at(static_cast<size_t>(node - 1));
+  }
+  int broker_of(int node) const { return of(node).broker; }
+  int controller_of(int node) const { return of(node).controller; }
+  int admin_of(int node) const { return of(node).admin; }
   bool operator==(const Ports&) const = default;
 };
 
@@ -29,6 +42,7 @@ Status check_overrides(const std::vector<std::string>& overrides);
 bool enables_console(const std::vector<std::string>& overrides);
 
 std::string loopback_address(int port);
+std::string bootstrap_servers(const Ports& ports);
 // Paths in it are relative to the node's folder.
 std::string node_properties(const Ports& ports, int node);
 // Whether the environment entry (NAME=value) would configure a node. The nodes don't inherit those.

@@ -40,6 +40,8 @@ Status Nodes::start(int id) {
 
 Status Nodes::perform(const Request& request) {
   if (request.verb == Verb::kStatus) return {};
+  if (request.node > setup_.ports.node_count())
+    return invalid_request("there is no node " + std::to_string(request.node));
   TRY_ASSIGN(const bool needed, needs_action(request, snapshot().node(request.node).state));
   if (!needed) return {};
   Node& target = node(request.node);

@@ -1,4 +1,4 @@
-// Nodes: the three node processes of a playground, and their states.
+// Nodes: the node processes of a playground or a test run, and their states.
 #pragma once
 #include <array>
 #include <optional>
@@ -13,7 +13,8 @@
 namespace moldau::cli::playground {
 
 struct Setup {
-  std::string program;  // the path of this program
+  std::string program;     // the path of this program
+  std::string properties;  // more lines for each node's file
   std::string folder;
   Ports ports;
   std::vector<std::string> overrides;  // key=value, for each node

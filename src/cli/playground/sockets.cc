@@ -49,6 +49,13 @@ io::Descriptor with_limit(int fd, Duration limit) {
   return io::Descriptor(fd);
 }
 
+io::Descriptor reusing_socket() {
+  io::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const int on = 1;
+  if (socket) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  return socket;
+}
+
 bool bind_and_listen(const io::Descriptor& socket, const auto& address) {
   return socket && ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
          ::listen(socket.get(), kBacklog) == 0;
@@ -68,10 +75,18 @@ Instant monotonic_now() {
   return Instant(std::chrono::steady_clock::now().time_since_epoch());
 }
 
+Result<ReservedPort> reserve_port() {
+  io::Descriptor socket = reusing_socket();
+  sockaddr_in address = loopback_socket_address(0);
+  socklen_t size = sizeof address;
+  auto* name = reinterpret_cast<sockaddr*>(&address);
+  if (!socket || ::bind(socket.get(), name, size) != 0 || ::getsockname(socket.get(), name, &size) != 0)
+    return errno_error("cannot find a free port on 127.0.0.1");
+  return ReservedPort{std::move(socket), ntohs(address.sin_port)};
+}
+
 Result<io::Descriptor> listen_on_loopback(int port) {
-  io::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  const int on = 1;
-  if (socket) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  io::Descriptor socket = reusing_socket();
   if (bind_and_listen(socket, loopback_socket_address(port))) return socket;
   const char* why = std::strerror(errno);
   return fail(

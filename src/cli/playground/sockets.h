@@ -14,6 +14,13 @@ namespace moldau::cli::playground {
 std::unexpected<Error> errno_error(std::string_view what);
 Instant monotonic_now();
 
+// A free port, bound without listening. The system gives it to nobody else while the socket is open, but a node can listen on it.
+struct ReservedPort {
+  io::Descriptor socket;
+  int number = 0;
+};
+Result<ReservedPort> reserve_port();
+
 Result<io::Descriptor> listen_on_loopback(int port);  // does not block
 // Connecting, sending and receiving each block for at most `limit`. Invalid if there is no connection.
 io::Descriptor connect_to_loopback(int port, Duration limit);

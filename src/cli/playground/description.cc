@@ -1,0 +1,24 @@
+#include "cli/playground/description.h"
+
+#include "cli/playground/folder.h"
+
+namespace moldau::cli::playground {
+
+Description describe_nodes(const Snapshot& snapshot, const std::string& folder) {
+  const Ports& ports = snapshot.ports;
+  Table nodes{"nodes", {"node", "state", "pid", "broker", "admin", "log"}, {}};
+  for (int id = 1; id <= ports.node_count(); ++id) {
+    const Snapshot::Node& node = snapshot.node(id);
+    nodes.rows.push_back({id, name_of(node.state), node.pid > 0 ? Cell(node.pid) : Cell(),
+                          loopback_address(ports.broker_of(id)), loopback_address(ports.admin_of(id)),
+                          node_log(folder, id)});
+  }
+  const std::string admin = loopback_address(ports.forwards() ? ports.admin : ports.admin_of(1));
+  return {{{"bootstrap_server", bootstrap_servers(ports)},
+           {"admin", admin},
+           {"console", snapshot.has_console ? Cell("http://" + admin + "/") : Cell()},
+           {"folder", folder}},
+          {std::move(nodes)}};
+}
+
+}  // namespace moldau::cli::playground
