@@ -163,8 +163,9 @@ void RecordFormat::print(std::ostream& out, std::string_view topic, int32_t part
 }
 
 void add_record_text_options(CLI::App& app, RecordTextOptions& options) {
-  app.add_option("--fields", options.fields,
-                 "the fields to print: topic, partition, offset, timestamp, key, headers, value")
+  app.add_option(
+         "--fields", options.fields,
+         "the fields to print: topic, partition, offset, timestamp, key, headers, value; JSON has all")
       ->capture_default_str();
   app.add_option("--separator", options.separator, "the text between fields; default: a tab");
   app.add_option_function<std::string>(
