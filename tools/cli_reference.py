@@ -16,7 +16,8 @@ INTRODUCTION = """\
 
 `./dev build && python3 tools/cli_reference.py` generates this page from the `--help` texts.
 
-Every command has `--help`. Commands that take `--bootstrap-server` use the Kafka protocol, so they also work with Apache Kafka.
+Every command has `--help`. Most commands that take `--bootstrap-server` also work with Apache Kafka. Those for Moldau's own features do not,
+such as `storage scrub`, `metadata backup` and `controller partition`.
 For TLS and SASL, give them [`--command-config`](../operate/tls.md#commands).
 [Use the command line](../operate/command-line.md) explains units, aliases, contexts, completion and `consume`.
 

@@ -12,6 +12,7 @@
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
+#include "cli/run/run_command.h"
 #include "cli/security/security_commands.h"
 #include "cli/shell/shell_commands.h"
 #include "cli/txn/txn_command.h"
@@ -60,6 +61,9 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   all.push_back({"context", cli::kContextDescription,
                  [](Args args) { return cli::run_context_command(args, std::cout, std::cerr); },
                  cli::context_syntax});
+  all.push_back({"run", cli::test_run::kDescription,
+                 [](Args args) { return cli::test_run::run_command(args, std::cout, std::cerr); },
+                 cli::test_run::syntax});
   all.push_back({"playground", cli::playground::kDescription,
                  [](Args args) { return cli::playground::run_command(args, std::cout, std::cerr); },
                  cli::playground::syntax});
@@ -81,7 +85,7 @@ const char* heading_of(std::string_view command) {
   const auto is_in = [command](std::initializer_list<std::string_view> names) {
     return std::ranges::find(names, command) != names.end();
   };
-  if (is_in({"start", "playground", "storage"})) return "Run nodes";
+  if (is_in({"start", "run", "playground", "storage"})) return "Run nodes";
   if (is_in({"topic", "config", "group", "produce", "consume", "txn"})) return "Work with topics and records";
   if (is_in({"acl", "user", "quota"})) return "Control access";
   if (is_in({"context", "protocol", "completion", "version"})) return "Other commands";
@@ -133,13 +137,20 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   for (CLI::App* sub : app.get_subcommands([](CLI::App*) { return true; }))
     sub->group(heading_of(sub->get_name()));
   const std::vector<std::string> args(argv + std::min(argc, 1), argv + argc);
-  if (const auto code = cli::parse_arguments(app, args, std::cout, std::cerr)) return *code;
+  // The words from "--" on go to the command unchanged. This parser would drop the dashes.
+  const bool has_own_parser =
+      !args.empty() && std::ranges::find(commands, args[0], &Subcommand::name) != commands.end();
+  const auto dashes = has_own_parser ? std::ranges::find(args, "--") : args.end();
+  if (const auto code = cli::parse_arguments(app, {args.begin(), dashes}, std::cout, std::cerr)) return *code;
   if (*start_app) node = start;
   if (*version_app) std::cout << "moldau " << cmd::kVersion << '\n';
   if (*verbose) std::cout << "commit " << cmd::source_commit() << '\n';
   for (const Subcommand& command : commands) {
     const CLI::App* sub = app.get_subcommand(std::string(command.name));
-    if (*sub) return command.run(sub->remaining());
+    if (!*sub) continue;
+    std::vector<std::string> words = sub->remaining();
+    words.insert(words.end(), dashes, args.end());
+    return command.run(words);
   }
   return 0;
 }

@@ -1,0 +1,19 @@
+// `moldau run`: temporary nodes for one command, or for as long as the parent process lives.
+#pragma once
+#include <iosfwd>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "cli/usage/syntax.h"
+
+namespace moldau::cli::test_run {
+
+inline constexpr std::string_view kDescription =
+    "run a command, such as your tests, beside a temporary broker or cluster";
+
+// Returns the command's exit code, or 128 plus the signal that ended it. Before the command starts: 1 failed, 2 wrong use.
+int run_command(std::span<const std::string> args, std::ostream& out, std::ostream& err);
+CommandSyntax syntax();
+
+}  // namespace moldau::cli::test_run

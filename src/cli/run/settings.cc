@@ -1,0 +1,47 @@
+#include "cli/run/settings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "metadata/topic_names.h"
+
+namespace moldau::cli::test_run {
+
+Result<WantedTopic> parse_wanted_topic(std::string_view text) {
+  const size_t colon = text.find(':');
+  WantedTopic topic{std::string(text.substr(0, colon))};
+  if (const Status legal = validate_topic_name(topic.name); !legal)
+    return invalid_request(fmt::format("--topic {}: {}", text, legal.error().message));
+  if (colon == std::string_view::npos) return topic;
+  const char* end = text.data() + text.size();
+  if (std::from_chars(text.data() + colon + 1, end, topic.partitions).ptr != end || topic.partitions < 1)
+    return invalid_request(fmt::format("--topic {}: must be NAME or NAME:PARTITIONS, as in orders:3", text));
+  return topic;
+}
+
+std::string test_properties(int nodes) {
+  std::string text = fmt::format(
+      "default.replication.factor={0}\n"
+      "min.insync.replicas={1}\n"
+      "transaction.state.log.min.isr={1}\n"
+      "share.coordinator.state.topic.min.isr={1}\n"
+      "group.initial.rebalance.delay.ms=0\n"
+      "group.streams.initial.rebalance.delay.ms=0\n"
+      "moldau.disk.reserve.bytes=0\n"
+      "moldau.fetch.max.wait.ms=100\n"  // librdkafka's first fetch names only one partition
+      "moldau.lanes=2\n",
+      nodes, std::min(nodes, 2));
+  for (const char* topic : {"offsets.topic", "transaction.state.log", "share.coordinator.state.topic"})
+    text += fmt::format("{0}.num.partitions={1}\n{0}.replication.factor={1}\n", topic, nodes);
+  for (const char* kind : {"consumer", "share", "streams"})
+    text += fmt::format(
+        "group.{0}.heartbeat.interval.ms=200\n"
+        "group.{0}.min.heartbeat.interval.ms=200\n"
+        "group.{0}.assignment.interval.ms=0\n",
+        kind);
+  return text;
+}
+
+}  // namespace moldau::cli::test_run
