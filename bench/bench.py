@@ -8,7 +8,7 @@
   ./dev bench --runs 1 --secs 3   a quick look
   ./dev bench --kafka none        without Apache Kafka
   MOLDAU=PATH ./dev bench         another program, such as the packaged build/profiled/moldau_portable
-How each figure is measured: docs/reference/performance.md.
+How each figure is measured: docs/reference/performance.md and bench/README.md.
 
 Each Figure in figures*.py has its target. These are measured elsewhere:
   ./dev bench controller   400 bytes a partition; 15 ms to fence a broker, 10 s to fence a third of them
@@ -45,6 +45,7 @@ import figures_quorum
 import figures_quota
 import figures_share
 import figures_synced
+import figures_test_run
 import figures_tier
 import figures_tls
 import summary_plot
@@ -54,10 +55,11 @@ FIGURES = [*figures.FIGURES, *figures_perf_test.FIGURES, *figures_synced.FIGURES
            *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES, *figures_degraded.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
-           *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES]
+           *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
+           *figures_test_run.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 HEADLINE_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "synced", "cluster-synced", "app", "cluster-app"]
-DEFAULT_SET = [*HEADLINE_SET, "small", "counts", "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
+DEFAULT_SET = [*HEADLINE_SET, "run", "small", "counts", "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
 # The default set measures these groups without Apache Kafka: its session timeouts and restarts would add five minutes.
 DEFAULT_WITHOUT_KAFKA = {"leader-kill", "leader-kill-controller"}
 
@@ -126,7 +128,7 @@ def summary(figure, runs):
     if (figure.share_of_kafka or figure.above_kafka) and {"moldau", "kafka"} <= medians.keys() and medians["kafka"]:
         row["ratio"] = medians["moldau"] / medians["kafka"]
         row["met"] = row["ratio"] > figure.above_kafka if figure.above_kafka else row["ratio"] <= figure.share_of_kafka
-    if figure.at_most and "moldau" in medians:
+    if figure.at_most is not None and "moldau" in medians:
         row["met"] = row.get("met", True) and medians["moldau"] <= figure.at_most
     if figure.at_least and "moldau" in medians:
         row["met"] = row.get("met", True) and medians["moldau"] >= figure.at_least
@@ -152,7 +154,7 @@ def table(rows, by_name):
         target = ", ".join(filter(None, [figure.share_of_kafka and f"≤ {figure.share_of_kafka:.2f}",
                                          figure.above_kafka and f"> {figure.above_kafka:g}", figure.floors and f"≤ {figure.floors:g} floors",
                                          figure.at_least and f"≥ {figure.at_least:g} {figure.unit}",
-                                         figure.at_most and f"≤ {figure.at_most:g} {figure.unit}"]))
+                                         figure.at_most is not None and f"≤ {figure.at_most:g} {figure.unit}"]))
         cells += [shown(row.get("ratio")), target, shown(row.get("floor_ratio")), {True: "yes", False: "no"}.get(row.get("met"), "")]
         lines.append("| " + " | ".join(cells) + " |")
     return "\n".join(lines)
