@@ -1,4 +1,4 @@
-# moldau_portable: the objects of `moldau`, linked so that the program needs only glibc. `./dev package` ships it.
+# moldau_portable: the objects of `moldau`, linked so that the program needs only glibc 2.34. `./dev package` ships it.
 # A library that is added here needs its notice in tools/packager/notices.py.
 
 # Debian has no static build of these three, so they are built from its source packages.
@@ -17,9 +17,10 @@ get_property(cold_libraries GLOBAL PROPERTY MOLDAU_COLD_LIBRARIES)
 set(own_libraries ${hot_libraries} moldau_main ${cold_libraries})
 list(TRANSFORM own_libraries REPLACE "(.+)" "$<TARGET_FILE:\\1>" OUTPUT_VARIABLE own_archives)
 
-add_executable(moldau_portable EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/empty.cc ${built_from_source})
+add_executable(moldau_portable EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/packaging/older_glibc.cc ${built_from_source})
 add_dependencies(moldau_portable ${own_libraries})
 target_link_libraries(moldau_portable PRIVATE -Wl,--start-group ${own_archives} ${static_folder}/libisal.a ${static_folder}/libfmt.a
                       ${absl_archives} -l:libboost_json.a -l:libboost_url.a -l:libz.a -l:libzstd.a -l:liblz4.a -l:libsnappy.a -l:libre2.a
                       -l:libcjose.a -l:libjansson.a -l:libpugixml.a -l:libprotobuf.a -l:libssl.a -l:libcrypto.a -Wl,--end-group)
 target_link_options(moldau_portable PRIVATE -static-libstdc++ -static-libgcc LINKER:--build-id,--gc-sections,-z,relro,-z,now,-z,noexecstack)
+target_link_options(moldau_portable PRIVATE LINKER:--wrap=arc4random,--wrap=_dl_find_object)

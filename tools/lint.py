@@ -119,7 +119,7 @@ def check_tests(findings):
 
 
 def formatted_files():
-    paths = [p for folder in (SRC, ROOT / "bench") for p in sorted(folder.rglob("*"))]
+    paths = [p for folder in (SRC, ROOT / "bench", ROOT / "packaging") for p in sorted(folder.rglob("*"))]
     return [str(p) for p in paths if p.suffix in (".cc", ".h") and "testdata" not in p.parts]
 
 

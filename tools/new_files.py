@@ -12,7 +12,7 @@ from user_cache import CACHE
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 OLDER_FILES = ROOT / "tools" / "older_files.txt"
 BASE_COMMIT = "864979a"
-SOURCE_FOLDERS = ("bench", "src", "tests", "tools")
+SOURCE_FOLDERS = ("bench", "packaging", "src", "tests", "tools")
 SUFFIXES = (".cc", ".h", ".py")
 
 

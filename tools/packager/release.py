@@ -14,6 +14,7 @@ from packager.programs import run
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PACKAGING = ROOT / "packaging"
+OLDEST_GLIBC = (2, 34)
 GLIBC = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1"}
 
 
@@ -29,10 +30,17 @@ class Release:
         return self.tree / "bin" / "moldau"
 
 
+def too_new_symbols(program: pathlib.Path) -> list[str]:
+    found = re.findall(r"(\w+)@+GLIBC_(\d+)\.(\d+)", run("nm", "--dynamic", program))
+    return [f"{name} ({major}.{minor})" for name, major, minor in found if (int(major), int(minor)) > OLDEST_GLIBC]
+
+
 def stage_release(build: pathlib.Path, portable: pathlib.Path, work: pathlib.Path) -> Release:
     """Installs into `work`, with the stripped portable program in the place of the ordinary one."""
     if others := set(re.findall(r"NEEDED\s+(\S+)", run("objdump", "--private-headers", portable))) - GLIBC:
         raise SystemExit(f"{portable} needs more than glibc: {', '.join(sorted(others))}")
+    if symbols_needed := too_new_symbols(portable):
+        raise SystemExit(f"{portable} needs a newer glibc for {', '.join(symbols_needed)}; see packaging/older_glibc.cc")
     release = Release(run(portable, "--version").strip(), _release_time(), work / "tree", work / "debug")
     run("cmake", "--install", build, "--prefix", release.tree)
     symbols = release.debug / "bin" / "moldau.debug"
@@ -58,12 +66,12 @@ def put(path: pathlib.Path, content: str | pathlib.Path, mode: int = 0o644) -> N
 
 
 def write_tar(archive: pathlib.Path, folder: pathlib.Path, mtime: int, top: str = "", owners: Mapping[str, int] | None = None) -> None:
-    """Archives what the folder holds, under `top`; compressed if the name ends in .gz. root owns all that `owners` doesn't name."""
+    """Archives what the folder holds, under `top`; compressed if the name ends in gz. root owns all that `owners` doesn't name."""
     def normalize(entry: tarfile.TarInfo) -> tarfile.TarInfo:
         entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = (owners or {}).get(entry.name, 0), 0, "", "", mtime
         return entry
 
-    with gzip.GzipFile(archive, "wb", compresslevel=6, mtime=0) if archive.suffix == ".gz" else archive.open("wb") as file:
+    with gzip.GzipFile(archive, "wb", compresslevel=6, mtime=0) if archive.suffix.endswith("gz") else archive.open("wb") as file:
         with tarfile.open(fileobj=file, mode="w") as tar:
             for path, name in [(folder, top)] if top else [(path, path.name) for path in sorted(folder.iterdir())]:
                 tar.add(path, name, filter=normalize)
