@@ -1,4 +1,4 @@
-"""The checkers of the web console's sources: tsc, ESLint and Prettier. `folder` is a workspace of console_workspace.py."""
+"""The checkers of the web console and the npm package: tsc, ESLint and Prettier. `folder` is a workspace of console_workspace.py."""
 import concurrent.futures
 import json
 import pathlib
@@ -7,10 +7,16 @@ import subprocess
 from console_workspace import CONSOLE, LOCK_FILE, SETTINGS, node_modules, run, workspace
 from user_cache import CACHE, digest
 
+NPM_SOURCES = CONSOLE.parent / "packaging" / "npm" / "src"
+
 
 def check_console() -> list[str]:
+    return [*check_sources(CONSOLE / "src"), *(line.replace("console/", "packaging/npm/", 1) for line in check_sources(NPM_SOURCES))]
+
+
+def check_sources(sources: pathlib.Path) -> list[str]:
     """A clean result is cached by the names and contents of the sources and the settings."""
-    with workspace(CONSOLE / "src", with_checkers=True) as folder:
+    with workspace(sources, with_checkers=True) as folder:
         files = [*(folder / name for name in SETTINGS), *sorted(filter(pathlib.Path.is_file, (folder / "src").rglob("*")))]
         marker = CACHE / "console-clean" / digest([pathlib.Path(__file__), LOCK_FILE, *files, *(str(file.relative_to(folder)) for file in files)])
         if marker.exists():
@@ -47,7 +53,7 @@ def check_prettier(folder: pathlib.Path) -> list[str]:
 
 def format_console() -> None:
     """A file that cannot be parsed stays as it is; check_prettier() reports it."""
-    run(CONSOLE, str(node_modules(with_checkers=True) / ".bin" / "prettier"), "--write", "src")
+    run(CONSOLE, str(node_modules(with_checkers=True) / ".bin" / "prettier"), "--config=package.json", "--write", "src", str(NPM_SOURCES))
 
 
 def _findings(done: subprocess.CompletedProcess[str], advice: str = "") -> list[str]:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`./dev package`: makes the tarballs, the .deb and the image archive in build/package from build/release and build/profiled."""
+"""`./dev package`: makes the tarballs, the .deb, the image archive, the wheel and the npm package in build/package."""
 import hashlib
 import os
 import pathlib
@@ -9,6 +9,7 @@ import tempfile
 
 from packager.debian_package import build_deb
 from packager.image import build_image
+from packager.language_packages import build_npm_package, build_wheel
 from packager.release import ROOT, Release, stage_release, write_tar
 
 OUTPUT = ROOT / "build" / "package"
@@ -31,7 +32,8 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         work = pathlib.Path(folder)
         release = stage_release(ROOT / "build" / "release", ROOT / "build" / "profiled" / "moldau_portable", work)
-        packages = [*build_tarballs(release), build_deb(release, work, OUTPUT), build_image(release, work, OUTPUT)]
+        packages = [*build_tarballs(release), build_deb(release, work, OUTPUT), build_image(release, work, OUTPUT),
+                    build_wheel(release, OUTPUT), build_npm_package(release, work, OUTPUT)]
     (OUTPUT / "SHA256SUMS").write_text("".join(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n" for path in packages))
     for path in packages:
         print(f"{path.stat().st_size / 1e6:5.1f} MB  {path.relative_to(ROOT)}")

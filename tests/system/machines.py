@@ -70,9 +70,9 @@ def debian_root(*packages):
     return install_once("debian-root", ["bookworm", *packages], install) / "root"
 
 
-def debian_machine(folder, network):
+def debian_machine(folder, network, *packages):
     folder.mkdir(parents=True, exist_ok=True)
-    run(["cp", "-a", "--reflink=auto", debian_root(), folder / "root"], within=300, check=True)
+    run(["cp", "-a", "--reflink=auto", debian_root(*packages), folder / "root"], within=300, check=True)
     return Machine(folder / "root", network)
 
 

@@ -1,0 +1,95 @@
+"""A temporary broker or cluster that speaks Apache Kafka's protocol. It ends with this process at the latest.
+
+    with moldau.start(topics={"orders": 3}) as broker:
+        connect(broker.bootstrap_servers)
+"""
+from __future__ import annotations
+
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+from collections.abc import Mapping, Sequence
+
+__all__ = ["PROGRAM", "Cluster", "Error", "start"]
+
+PROGRAM = str(pathlib.Path(__file__).parent / "bin" / "moldau")
+
+
+class Error(RuntimeError):
+    """The program has failed. The text is what it printed."""
+
+
+class Cluster:
+    """One or three nodes, numbered from 1. Each method returns once it has taken effect."""
+
+    def __init__(self, arguments: Sequence[str]) -> None:
+        self._errors = tempfile.TemporaryFile("w+", errors="replace")
+        # In its own session, it survives Ctrl-C until the clients have closed.
+        self._process = subprocess.Popen([PROGRAM, "run", *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                         stderr=self._errors, start_new_session=True)
+        assert self._process.stdout
+        with self._process.stdout as output:
+            line = output.readline()
+        if not line:
+            raise Error(self._end().strip() or f"moldau run ended with {self._process.returncode}")
+        addresses = json.loads(line)
+        self.bootstrap_servers: str = addresses["bootstrap_server"]
+        self.console: str | None = addresses["console"]
+        self.folder = pathlib.Path(addresses["folder"])
+
+    def create_topic(self, name: str, partitions: int = 1, config: Mapping[str, object] | None = None) -> None:
+        _call("topic", "create", "-b", self.bootstrap_servers, f"--partitions={partitions}", *_settings("--config", config), "--", name)
+
+    def kill(self, node: int) -> None:
+        self._control("kill", node)
+
+    def stop(self, node: int) -> None:
+        self._control("stop", node)
+
+    def start(self, node: int) -> None:
+        self._control("start", node)
+
+    def pause(self, node: int) -> None:
+        self._control("pause", node)
+
+    def resume(self, node: int) -> None:
+        self._control("resume", node)
+
+    def close(self) -> None:
+        """Ends all nodes and deletes their data."""
+        if not self._errors.closed:
+            sys.stderr.write(self._end())
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _control(self, action: str, node: int) -> None:
+        _call("playground", action, str(node), "--dir", str(self.folder))
+
+    def _end(self) -> str:
+        self._process.terminate()
+        self._process.wait()
+        with self._errors as errors:
+            errors.seek(0)
+            return errors.read()
+
+
+def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None) -> Cluster:
+    """`topics` maps names to numbers of partitions. `config` has keys of server.properties."""
+    wanted = [f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items()]
+    return Cluster([f"--nodes={nodes}", *wanted, *_settings("--override", config)])
+
+
+def _settings(option: str, config: Mapping[str, object] | None) -> list[str]:
+    return [f"{option}={key}={value}" for key, value in (config or {}).items()]
+
+
+def _call(*arguments: str) -> None:
+    done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Error(done.stderr.strip())

@@ -1,0 +1,130 @@
+"""The examples of docs/start/tests.md: with the modules' sources, and with the packages in a Debian root without a compiler."""
+import contextlib
+import shutil
+import sys
+
+import pytest
+from clients import clients
+from harness import ROOT, manual, network
+from harness.broker import MOLDAU
+from harness.processes import run
+from kafka import kafka
+from packager.language_packages import compile_node_module
+from packager.release import too_new_symbols
+from system.machines import debian_machine, package
+
+PYTHON_CLIENTS = [line.replace("[avro,json,protobuf]", "") for line in (ROOT / "tests/requirements.txt").read_text().splitlines()
+                  if line.startswith(("pytest==", "confluent-kafka"))]
+MORE_PYTHON = """
+import moldau, pytest
+
+def test_errors_and_the_end(moldau_broker):
+    with pytest.raises(moldau.Error, match="num.partitions"):
+        moldau.start(config={"num.partitions": "many"})
+    with pytest.raises(moldau.Error, match="no node 2"):
+        moldau_broker.kill(2)
+    moldau_broker.close()
+    assert not moldau_broker.folder.exists()
+"""
+MORE_NODE = """
+import assert from "node:assert";
+import { existsSync } from "node:fs";
+import { start } from "./index.js";
+
+await assert.rejects(start({ config: { "num.partitions": "many" } }), /num.partitions/);
+const cluster = await start({ nodes: 3 });
+assert.equal(cluster.brokers.length, 3);
+await cluster.kill(2);
+await assert.rejects(cluster.pause(2), /not running/);
+await cluster.close();
+assert(!existsSync(cluster.folder));
+await start(); // must not keep this process alive
+"""
+
+
+def link_program(module):
+    (module / "bin").mkdir()
+    (module / "bin" / "moldau").symlink_to(MOLDAU)
+
+
+def assert_pytest_passes(folder, python, *options):
+    (folder / "test_orders.py").write_text(manual.example("python") + MORE_PYTHON)
+    assert "2 passed" in run([python, "-m", "pytest", *options, "test_orders.py"], cwd=folder, check=True).stdout
+
+
+def test_python_module(tmp_path):
+    link_program(shutil.copytree(ROOT / "packaging/python/moldau", tmp_path / "moldau"))
+    assert_pytest_passes(tmp_path, sys.executable, "-p", "moldau.fixtures")
+
+
+def test_node_module(tmp_path):
+    compile_node_module(tmp_path)
+    link_program(tmp_path)
+    (tmp_path / "use.mjs").write_text(MORE_NODE)
+    run(["node", "use.mjs"], cwd=tmp_path, check=True)
+
+
+def test_a_symbol_of_a_newer_glibc_is_found(tmp_path):
+    run(["cc", "-xc", "-", "-o", tmp_path / "new"], input=b"#include <stdlib.h>\nint main() { return arc4random(); }", check=True)
+    assert too_new_symbols(tmp_path / "new") == ["arc4random (2.36)"]
+
+
+@pytest.mark.full
+def test_java_example(tmp_path):
+    (tmp_path / "OrdersTest.java").write_text(manual.example("java"))
+    run(["java", "-cp", f"{kafka.fetch()}/*", "OrdersTest.java"], cwd=tmp_path, env=manual.environment(), check=True)
+
+
+@pytest.mark.full
+def test_go_example(tmp_path):
+    for name in ("go.mod", "go.sum"):
+        shutil.copy(clients.HERE / "go" / name, tmp_path)
+    (tmp_path / "orders_test.go").write_text(manual.example("go"))
+    env = manual.environment(GOTOOLCHAIN="local", CGO_ENABLED=0)
+    assert "--- PASS" in run([clients._go(), "test", "-v", "-vet=off"], within=600, cwd=tmp_path, env=env, check=True).stdout
+
+
+@pytest.mark.full
+def test_package_wheel_has_the_tag_that_auditwheel_finds():
+    wheel = package("*.whl")
+    shown = " ".join(run([sys.executable, "-m", "auditwheel", "show", wheel], check=True).stdout.split())
+    assert f'consistent with the following platform tag: "{wheel.stem.rpartition("-")[2]}"' in shown
+
+
+@pytest.fixture
+def machine(context):
+    """It reaches no registry, so the tests download its packages outside."""
+    if problem := network.why_not():
+        pytest.skip(problem)
+    with contextlib.closing(network.Network(1)) as hosts:
+        debian = debian_machine(context.folder, hosts, "python3-venv", "nodejs")
+        debian.user, debian.directory, debian.environment["HOME"] = "nobody:nogroup", "/tmp", "/tmp"
+        assert debian.run("sh", "-c", "command -v cc || command -v gcc", check=False).returncode != 0
+        yield debian
+
+
+@pytest.mark.full
+def test_package_wheel_runs_pytest_without_a_compiler(machine):
+    run([sys.executable, "-m", "pip", "download", "--only-binary=:all:", "--python-version=3.11", "-d", machine.path("/opt"), *PYTHON_CLIENTS],
+        within=600, check=True)
+    shutil.copy(package("*.whl"), machine.path("/opt"))
+    machine.run("sh", "-c", "python3 -m venv env && env/bin/pip install --no-index /opt/*.whl")
+    machine.write("/tmp/test_orders.py", manual.example("python"))
+    assert "1 passed" in machine.run("env/bin/moldau", "run", "--", "env/bin/pytest", "test_orders.py").stdout
+    assert machine.run("env/bin/moldau", "--no-such-option", check=False).returncode == 2, "the parser throws, so this needs the unwinder"
+
+
+@pytest.mark.full
+def test_package_npm_runs_a_test_without_a_compiler(machine):
+    run(["npm", "install", "--prefix", machine.path("/tmp"), "--no-audit", "--no-fund", package("*.tgz"), "kafkajs@2.2.4"], within=600, check=True)
+    machine.write("/tmp/orders.test.mjs", manual.example("js"))
+    assert "# pass 1" in machine.run("node_modules/.bin/moldau", "run", "--", "node", "--test").stdout
+
+
+@pytest.mark.full
+@pytest.mark.timeout(2400)
+@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs a repository")
+def test_package_wheel_builds_from_a_git_url(tmp_path):
+    run([sys.executable, "-m", "venv", tmp_path / "env"], check=True)
+    run([tmp_path / "env/bin/pip", "install", f"git+file://{ROOT}", *PYTHON_CLIENTS], within=2100, check=True)
+    assert_pytest_passes(tmp_path, tmp_path / "env/bin/python")
