@@ -73,3 +73,28 @@ jobs:
             build/package/moldau*
             build/package/SHA256SUMS
           if-no-files-found: error
+
+  attach:
+    needs: package
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: moldau-*
+          path: built
+      - name: Attach the packages and their checksums to the tag
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          mkdir files
+          for folder in built/*; do
+            (cd "$folder" && sha256sum --check SHA256SUMS)
+            mv "$folder"/*-oci.tar "files/moldau-${GITHUB_REF_NAME#v}-${folder##*-}-oci.tar"  # its name has no architecture
+            mv "$folder"/moldau* files
+          done
+          cd files
+          sha256sum moldau* >SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." ./*
