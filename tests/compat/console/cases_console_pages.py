@@ -39,6 +39,8 @@ def console_shows_a_placeholder_being_filled(context):
         expect(page.locator(".broker", has_text=f"Broker {killed}")).to_contain_text("Fenced")
         expect(region(page, "Health")).to_contain_text("under-replicated")
         picture(page, "overview-unhealthy")
+        if os.environ.get("MOLDAU_REWRITE"):
+            page.screenshot(path=ROOT / "docs/operate/console.png")
 
         follow(page, "Topics")
         button(page, "Create topic").click()
@@ -57,8 +59,6 @@ def console_shows_a_placeholder_being_filled(context):
             "An active broker that has no replica of it")
         assert set(page.locator(".transition title").all_text_contents()) == documented_transitions()
         picture(page, "controller")
-        if os.environ.get("MOLDAU_REWRITE"):
-            page.screenshot(path=ROOT / "docs/operate/console.png")
 
         page.go_back()
         cluster.brokers[killed].start()
