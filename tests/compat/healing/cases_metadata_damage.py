@@ -1,4 +1,4 @@
-"""The procedures of docs/operate/metadata-damage.md."""
+"""The procedures of docs/operate/damage.md."""
 import shutil
 
 from harness.cases import case

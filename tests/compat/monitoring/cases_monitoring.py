@@ -73,7 +73,7 @@ def monitoring_alert_rules_pass_promtool(context):
     tests = HERE / "alert_tests.yml"
     promtool("check", "rules", "--lint-fatal", RULES)
     promtool("test", "rules", tests)
-    manual = (ROOT / "docs/operate/monitor.md").read_text()
+    manual = (ROOT / "docs/operate/alerts.md").read_text()
     for alert in re.findall(r"- alert: (\w+)", RULES.read_text()):
         assert f'alertname="{alert}"' in tests.read_text() and f"`{alert}`" in manual, alert
         assert f'"{alert}"' in (HERE / "cases_alerts.py").read_text(), f"{alert} needs a case with a real outage"
