@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdlib>
+#include <fstream>
 #include <ostream>
 
 #include "base/escape.h"
@@ -54,6 +55,7 @@ class TestRun {
     if (options_.keep) warn_("the data and logs stay in " + folder_.path());
     Supervisor supervisor(setup_, {[](const std::string& /*change*/) {}, warn_});
     TRY(supervisor.start_nodes());
+    repeat_warnings_about_overrides();
     TRY(create_topics(supervisor));
     if (supervisor.stop_signal() != 0) return kSignalCodeBase + supervisor.stop_signal();
     if (!options_.command.empty()) return serve_command(supervisor);
@@ -82,6 +84,17 @@ class TestRun {
       }
     }
     return {};
+  }
+
+  // Such as a misspelt key. Nobody reads the log of a test run.
+  void repeat_warnings_about_overrides() const {
+    std::ifstream log(playground::node_log(folder_.path(), 1));
+    for (std::string line; std::getline(log, line);) {
+      const auto is_named = [&](const std::string& setting) {
+        return line.contains(setting.substr(0, setting.find('=')));
+      };
+      if (line.contains("WARN") && std::ranges::any_of(options_.overrides, is_named)) warn_(line);
+    }
   }
 
   Status create_topics(Supervisor& supervisor) const {

@@ -51,6 +51,7 @@ def addresses(process):
     *((["--topic", f"t:{count}"], 2, "NAME:PARTITIONS") for count in ("", "0", "3:1", "99999999999")),
     (["--override", "log.dirs=x"], 2, "log.dirs"), (["--override", "num.partitions=many"], 1, "num.partitions"),
     (["--topic", "t", "--topic", "t"], 1, "already exists"), (["--topic=-t", "--", "true"], 0, ""),
+    (["--override", "num.partitons=3", "--", "true"], 0, "did you mean num.partitions"),
     (["--", "moldau", "playground", "start", "2"], 1, "there is no node 2")])
 def test_run_exit_code(env, arguments, code, message):
     done = run([MOLDAU, "run", *arguments], env=env)
