@@ -11,6 +11,7 @@
 #include "base/escape.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
+#include "io/posix/kept_file.h"
 
 namespace moldau::cli::test_run {
 namespace {
@@ -19,6 +20,8 @@ namespace {
   ::setsid();  // test runners kill whole process groups
   for (char byte = 0; ::read(pipe, &byte, 1) > 0;) {
   }
+  for (int node = 1; node <= playground::kNodeCount; ++node)
+    io::remove_kept_file(playground::node_folder(path, node) + "/data");
   std::error_code error;
   std::filesystem::remove_all(path, error);
   if (error)

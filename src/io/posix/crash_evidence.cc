@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "io/kept_memory.h"
 #include "io/posix/descriptor.h"
+#include "io/posix/kept_file.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/system_error.h"
 
@@ -155,6 +156,10 @@ IoStatus PosixFileSystem::check_write_back(const std::string& path) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file && ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) == 0) return {};
   return system_error(errno, "write back " + path);
+}
+
+void remove_kept_file(const std::string& directory) {
+  if (const auto path = kept_file_of(directory.c_str())) ::unlink(path->c_str());
 }
 
 }  // namespace moldau::io

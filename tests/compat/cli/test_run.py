@@ -105,6 +105,17 @@ def test_run_leaves_nothing_after_kill_9_of(start, under, kill):
     wait_until(lambda: not any(is_running(node["pid"]) for node in cluster["nodes"]), 60, "the nodes to end")
 
 
+def test_run_deletes_the_shared_memory_of_its_nodes(start):
+    process = start("--topic", "t")
+    maps = pathlib.Path(f"/proc/{addresses(process)['nodes'][0]['pid']}/maps").read_text()
+    paths = [word for word in maps.split() if word.startswith("/dev/shm/")]
+    if not paths:
+        pytest.skip("the node has no file in /dev/shm on this machine")
+    with open(paths[0]) as file:
+        process.terminate()
+        assert os.fstat(file.fileno()).st_nlink == 0
+
+
 def test_run_keeps_the_port_and_records_of_a_killed_node(start):
     cluster = addresses(start("--topic", "t"))
     server = cluster["bootstrap_server"]
