@@ -31,22 +31,26 @@ struct CopiedRun {
 bool has_own_lineage(const RepairTarget& target, const RepairSource& source, const FetchedCopy& copy,
                      const BatchFrame& batch) {
   const auto own = target.epochs.epoch_for_offset(batch.last_offset);
-  if (own == batch.leader_epoch) return true;
   const auto entries = target.epochs.entries();
   const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
-  // The damage may hide where the next epoch began. Both logs followed its leader, so they agree on its earlier batches.
-  if (source.serves_repairs && next != entries.end() && next->start <= target.range.end &&
-      next->epoch == batch.leader_epoch)
+  const bool precedes_epoch = next != entries.end() && next->start <= target.range.end;
+  // Recovery lets an epoch whose start the damage hides begin as late as it can. A deposed leader has other records before that.
+  const bool may_be_guess = precedes_epoch && next->start >= target.range.end - 1;
+  if (own == batch.leader_epoch)
+    return !may_be_guess || source.in_sync || batch.last_offset < copy.high_watermark;
+  // Both logs followed the next epoch's leader, so they agree on its earlier batches.
+  if (source.serves_repairs && precedes_epoch && next->epoch == batch.leader_epoch) return true;
+  if (batch.last_offset >= std::min(target.high_watermark, copy.high_watermark)) return false;
+  // The damage may hide whole epochs. The other replica cannot get in sync before this log has them.
+  if (source.serves_repairs && may_be_guess && own < batch.leader_epoch && batch.leader_epoch < next->epoch)
     return true;
-  if (!source.in_sync || batch.last_offset >= std::min(target.high_watermark, copy.high_watermark))
-    return false;
+  if (!source.in_sync) return false;
   if (!own || batch.leader_epoch == kNoLeaderEpoch) return true;
   // This log may never have seen the first batches of an epoch, because of compaction or of the damage itself.
   if (!source.serves_repairs || !source.both_in_sync) return false;
   // Recovery can only guess where an epoch begins among damaged batches.
   if (batch.leader_epoch < *own) return std::prev(next)->start >= target.range.first;
-  return batch.leader_epoch > *own && next != entries.end() && next->start <= target.range.end &&
-         batch.leader_epoch <= next->epoch;
+  return precedes_epoch && batch.leader_epoch <= next->epoch;
 }
 
 // The checksum omits the base offset, but a raised one overlaps the next batch.

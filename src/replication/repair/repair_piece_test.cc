@@ -78,7 +78,15 @@ TEST_F(RepairPieceTest, TheEpochThatFollowsTheDamageNeedsNoInSyncCopy) {
   epochs_.assign(LeaderEpoch(5), target_.range.end);
   source_.in_sync = source_.both_in_sync = false;
   EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 5)).end, Offset(13));
-  EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 4)).end, Offset(12));
+}
+
+TEST_F(RepairPieceTest, EarlierEpochsOfAnOutOfSyncCopyMustBeCommittedWhereAnEpochMayBeHidden) {
+  epochs_.assign(LeaderEpoch(5), target_.range.end);
+  source_.in_sync = source_.both_in_sync = false;
+  for (const int64_t committed : {11, 12, 13}) {
+    copy_.high_watermark = Offset(committed);
+    EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 4)).end, Offset(committed));
+  }
 }
 
 TEST_F(RepairPieceTest, BatchesWithoutEpochMustBeCommitted) {

@@ -146,7 +146,12 @@ bool PartitionReader::diverges(const ports::FetchPart& part, ports::FetchOutcome
     return true;
   }
   if (end->epoch >= part.last_fetched_epoch && end->end_offset >= part.offset) return false;
-  outcome.diverging = std::pair(end->epoch, end->end_offset);
+  // The damage may hide the follower's epoch, and the repair may need the follower's batches.
+  if (end->epoch < part.last_fetched_epoch && log().damage().doubt() &&
+      log().damage().contains(end->end_offset - 1))
+    outcome = {.error = ErrorCode::kKafkaStorageError};
+  else
+    outcome.diverging = std::pair(end->epoch, end->end_offset);
   return true;
 }
 
