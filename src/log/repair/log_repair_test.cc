@@ -356,6 +356,16 @@ TEST(LogRepairTest, AGapAtTheLogStartIsNoReasonToRebuildTheEpochs) {
   EXPECT_EQ(f.log->leader_epochs().epoch_for_offset(Offset(5)), LeaderEpoch(2));
 }
 
+TEST(LogRepairTest, DamageDoesNotMakeASegmentOlder) {
+  HarmedLog h;
+  h.options.retention_ms = 305;  // of the first segment, only batch 9 is younger
+  h.flip(9);
+  ASSERT_TRUE(h.disk->set_modified(h.file(9), h.now));
+  ASSERT_TRUE(h.open());
+  ASSERT_TRUE(h.retain(h.end));
+  EXPECT_EQ(h.log->log_start(), Offset(0));
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})

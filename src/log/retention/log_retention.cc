@@ -27,8 +27,9 @@ std::vector<std::string> summarize_deletions(const std::vector<std::string>& rea
 }
 
 // Without any timestamp a segment is as old as its file. So is the local copy of one whose timestamps lie in the future.
-OldestSegment::Age segment_age(WallMs max_timestamp, WallMs touched_ms, WallMs now_ms) {
-  const WallMs newest = max_timestamp < 0 ? touched_ms : max_timestamp;
+// Damage may hide the newest record, so a damaged segment is no older than its file.
+OldestSegment::Age segment_age(WallMs max_timestamp, bool damaged, WallMs touched_ms, WallMs now_ms) {
+  const WallMs newest = max_timestamp < 0 || damaged ? std::max(max_timestamp, touched_ms) : max_timestamp;
   return {ms_between(newest, now_ms), ms_between(newest > now_ms ? touched_ms : newest, now_ms)};
 }
 
@@ -38,8 +39,9 @@ int64_t bytes_beyond(const SegmentSet& segments, Offset bound) {
   return bytes;
 }
 
-OldestSegment as_oldest(const SegmentSet& segments, size_t index, int64_t later_bytes,
-                        int64_t uncommitted_bytes, WallMs now_ms) {
+OldestSegment as_oldest(const LogParts& log, size_t index, int64_t later_bytes, int64_t uncommitted_bytes,
+                        WallMs now_ms) {
+  const SegmentSet& segments = log.segments;
   const Segment& segment = segments[index];
   OldestSegment facts{.base = index == 0 ? segments.local_start() : segment.base,
                       .end = segments.end_of(index),
@@ -47,7 +49,9 @@ OldestSegment as_oldest(const SegmentSet& segments, size_t index, int64_t later_
                       .empty = segment.size == 0,
                       .later_bytes = later_bytes,
                       .later_committed_bytes = later_bytes - uncommitted_bytes};
-  if (segment.max_timestamp_known) facts.age = segment_age(segment.max_timestamp, segment.touched_ms, now_ms);
+  if (segment.max_timestamp_known)
+    facts.age = segment_age(segment.max_timestamp, !log.damage.in_segment(segment.base).empty(),
+                            segment.touched_ms, now_ms);
   return facts;
 }
 
@@ -83,8 +87,9 @@ DeletionVerdict RetentionScan::judge(Candidate& candidate) {
     error_ = max.error().error;
     return verdict;
   }
-  if (max) candidate.max = *max;  // the segment keeps this, so damage must leave it unknown
-  candidate.facts.age = segment_age(max ? max->timestamp : -1, candidate.touched_ms, now_ms_);
+  const bool damaged = !max || search.index_damaged() || !view.damaged.empty();
+  if (!damaged) candidate.max = *max;  // the segment keeps this, so damage must leave it unknown
+  candidate.facts.age = segment_age(max ? max->timestamp : -1, damaged, candidate.touched_ms, now_ms_);
   return judge_deletion(options_, bounds_, candidate.facts);
 }
 
@@ -109,7 +114,7 @@ void RetentionScan::run() {
 DeletionHold SegmentRetention::oldest_hold(WallMs now_ms, Offset bound, Uploaded uploaded) const {
   const SegmentSet& segments = log_.segments;
   const OldestSegment oldest =
-      as_oldest(segments, 0, segments.bytes() - segments.front().size, bytes_beyond(segments, bound), now_ms);
+      as_oldest(log_, 0, segments.bytes() - segments.front().size, bytes_beyond(segments, bound), now_ms);
   return judge_deletion(log_.options, deletion_bounds(log_, bound, uploaded), oldest).hold;
 }
 
@@ -142,7 +147,7 @@ std::unique_ptr<RetentionScan> SegmentRetention::prepare_retention(WallMs now_ms
     candidate.view.stem = segment.path(log_.files.directory(), "");
     candidate.touched_ms = segment.touched_ms;
     later_bytes -= segment.size;
-    candidate.facts = as_oldest(log_.segments, i, later_bytes, uncommitted_bytes, now_ms);
+    candidate.facts = as_oldest(log_, i, later_bytes, uncommitted_bytes, now_ms);
   }
   scan->rolls_ = !scan->candidates_.empty() && is_overdue_for_upload(log_, uploaded, now_ms);
   ++log_.works.count, ++log_.works.retaining;
