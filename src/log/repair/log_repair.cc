@@ -162,8 +162,8 @@ void LogRepair::amend_epochs(const Patch& patch) {
 // `exact`: the batches are those that were there before.
 void LogRepair::mark_stale(const DamagedRange& range, const Patch& patch, bool exact) {
   const bool doubted = damage_.doubt() && damage_.doubt()->covers(range.segment);
+  damage_.set_bad_indexes(range.segment, true);  // its timestamps may have been read from the damaged bytes
   if (exact && !doubted) return;
-  damage_.set_bad_indexes(range.segment, true);
   const bool may_differ = !patch.fetched || log_.options.cleanup_compact || log_.segments.cleaned_to();
   if (patch.transactional && (doubted || may_differ))
     damage_.add_doubt({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),

@@ -366,6 +366,15 @@ TEST(LogRepairTest, DamageDoesNotMakeASegmentOlder) {
   EXPECT_EQ(h.log->log_start(), Offset(0));
 }
 
+TEST(LogRepairTest, ARepairRenewsTheTimestampsOfItsSegment) {
+  HarmedLog h;
+  h.flip(12);
+  h.scrub();
+  h.log->parts().segments[1].max_timestamp = -1;
+  ASSERT_TRUE(h.restore());
+  EXPECT_EQ(h.find(h.now - 290).value().value().offset, h.batches[10].base);
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})
