@@ -450,8 +450,12 @@ io::IoStatus LogLoader::complete_epochs() {
     if (log.epochs->epoch_for_offset((*first)->base_offset)) return {};  // only a gap lies before the history
     break;
   }
+  const LeaderEpochs listed = listed_.is_current() ? *log.epochs : LeaderEpochs();
   log.epochs.clear();
-  return rebuild_epochs(log.segments.count());
+  TRY(rebuild_epochs(log.segments.count()));
+  if (!listed.empty()) log.epochs.truncate_from_end(listed.earliest()->start);
+  for (const EpochEntry& entry : listed.entries()) log.epochs.assign(entry.epoch, entry.start);
+  return {};
 }
 
 }  // namespace moldau

@@ -389,7 +389,10 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   std::vector<AbortedTransaction> aborted;
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
-    take_epoch(batch.frame);
+    BatchFrame frame = batch.frame;  // no checksum covers its epoch, but the manifest has one
+    if (listed_.is_current() && frame.last_offset < listed_.manifest().end && frame.leader_epoch.value >= 0)
+      frame.leader_epoch = stored_epochs_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
+    take_epoch(frame);
     // The earlier process may have seen a sync of these bytes fail (S4).
     if (batch.frame.last_offset >= how_.recovery_point.value_or(Offset(0)))
       segment.unsynced_from = std::min(segment.unsynced_from, batch.position);

@@ -375,6 +375,14 @@ TEST(LogRepairTest, ARepairRenewsTheTimestampsOfItsSegment) {
   EXPECT_EQ(h.find(h.now - 290).value().value().offset, h.batches[10].base);
 }
 
+TEST(LogRepairTest, BatchesDoNotOverruleTheEpochsOfTheManifest) {
+  HarmedLog h;
+  for (const size_t batch : {32, 33})
+    for (const int bit : {5, 6}) h.flip(batch, 15, bit);
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(extent_of(*h.log).last_epoch, LeaderEpoch(3));
+}
+
 TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   std::vector<uint8_t> bytes;
   for (const int64_t offset : {0, 10, 12, 40})
