@@ -5,6 +5,7 @@ import re
 
 from . import ROOT
 from .broker import MOLDAU
+from .processes import run
 
 
 def blocks(page, language):
@@ -37,3 +38,12 @@ def assert_shown(lines, printed):
 
 def environment(**more):
     return {**os.environ, "PATH": f"{pathlib.Path(MOLDAU).parent}:{os.environ['PATH']}", **{k: str(v) for k, v in more.items()}}
+
+
+def follow(page, host, folder):
+    """Runs the page's commands. `host`: the words that run a command on a host of the test."""
+    steps = commands(page)
+    assert steps
+    for command, shown in steps:
+        done = run([*host, "sh", "-c", command], cwd=folder, env=environment(), check=True)
+        assert_shown(shown, done.stderr + done.stdout if shown and shown[0].startswith("moldau ") else done.stdout)
