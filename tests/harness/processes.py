@@ -106,6 +106,13 @@ class Process:
         return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * PAGE
 
 
+def is_running(pid):
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
+    except OSError:
+        return False
+
+
 def keep_running(process):
     """end_all() leaves this process alone. It still dies with this program."""
     _running.discard(process)

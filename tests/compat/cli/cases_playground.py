@@ -1,7 +1,6 @@
 """moldau playground: the tour of docs/start/playground.md, and its handling of processes, ports and folders."""
 import json
 import os
-import pathlib
 import re
 import shlex
 import signal
@@ -11,7 +10,7 @@ from harness import ROOT
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.console import Console
-from harness.processes import Process, free_port, run
+from harness.processes import Process, free_port, is_running, run
 from harness.waiting import wait_until
 
 
@@ -22,13 +21,6 @@ def consecutive_ports(count):
         port = free_port()
         ports = [*ports, port] if port == ports[-1] + 1 else [port]
     return ports[0]
-
-
-def is_running(pid):
-    try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
-    except OSError:
-        return False
 
 
 class Playground:

@@ -10,11 +10,10 @@ import sys
 import types
 
 import pytest
-from compat.cli.cases_playground import is_running
 from harness import manual, rdkafka
 from harness.broker import MOLDAU
 from harness.client import call
-from harness.processes import Process, run
+from harness.processes import Process, is_running, run
 from harness.waiting import wait_until
 
 
