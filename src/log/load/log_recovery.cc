@@ -328,7 +328,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
               (end.next >= durable_end && (ranges.empty() || ranges.back().end_byte < batch.position)) ||
               (end.next >= contiguous_from_ && batch.frame.base_offset != end.next);
     if (stopped) return;
-    stopped = is_last && !how_.only_copy && exceeds_witnessed_epoch(batch.frame);
+    stopped = is_last && exceeds_witnessed_epoch(batch.frame);
     if (stopped) {
       tail = {batch.frame.base_offset, known_end_,   segment.base,
               batch.position,          segment.size, "the leader epoch is wrong"};

@@ -197,7 +197,6 @@ TEST(LogRepairTest, RecoveryKeepsTheBatchesBehindDurableDamage) {
   for (const bool flushed : {true, false})
     for (const size_t batch : {30, 31, 34, 39})
       for (const int byte : {6, 10, 14, 16, 65}) {
-        if (batch == 39 && byte == 14 && !flushed) continue;  // nothing contradicts this epoch
         SCOPED_TRACE(testing::Message() << flushed << " batch " << batch << " byte " << byte);
         HarmedLog h(flushed);
         h.flip(batch, byte);
