@@ -9,10 +9,14 @@ option(MOLDAU_TESTS "build unit tests and micro-benchmarks" ON)
 option(MOLDAU_FUZZ "build the fuzzers (clang)" OFF)
 option(MOLDAU_PLANTED_BUGS "plant the bugs of base/planted_bug.h, for the simulation to find; never in a product" OFF)
 
+# GCC otherwise spends a tenth of its time on collecting its own garbage. The output is the same.
+set(RARER_COLLECTIONS --param=ggc-min-heapsize=700000)
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # With these settings, all checkouts share the cache's entries.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+      CCACHE_IGNOREOPTIONS=${RARER_COLLECTIONS} ${CCACHE})
 endif()
 
 find_program(MOLD mold)
@@ -41,7 +45,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-D__cpp_concepts=202002L -Wno-builtin-macro-redefined -Wno-macro-redefined)
 else()
   add_compile_options(-Werror=return-type -Wno-dangling-pointer -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds
-                      -Wno-dangling-else)
+                      -Wno-dangling-else ${RARER_COLLECTIONS})
 endif()
 if(MOLDAU_PLANTED_BUGS)
   add_compile_definitions(MOLDAU_PLANTED_BUGS)
