@@ -32,11 +32,13 @@ class ColdRead {
     JudgeRules rules;
     int64_t end = 0;         // of the bytes that are to be served
     bool after_gap = false;  // no batch has the target offset
+    bool copies = false;
   };
   struct Verified {
     int64_t end = 0;  // of the bytes that may be served
     Offset next{0};
     bool met_damage = false;
+    Buffer copy = {};  // of the bytes that may be served, if that was asked for
   };
   struct Aborted {
     std::vector<AbortedTransaction> found;

@@ -45,12 +45,17 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
                      if (batch.end_position() <= how.end) verified.next = batch.frame.next_offset();
                    }});
   walk.limit_to(how.end);
+  if (how.copies) {
+    verified.copy = Buffer::allocate(static_cast<size_t>(how.end - question.position));
+    walk.copy_to(verified.copy.span(), question.position);
+  }
   if (only_cache) walk.use_only_cache();
   if (const auto done = walk.run(file.get()); !done)
     return std::unexpected(only_cache && done.error().kind == io::IoError::Kind::kBusy ? Miss{}
                                                                                        : Miss{done.error()});
   verified.met_damage = !walk.judge().ranges().empty();
   if (verified.met_damage) verified.end = std::min(how.end, walk.judge().ranges().front().begin_byte);
+  if (walk.copied_end() < verified.end) verified.copy = {};
   return verified;
 }
 
@@ -69,14 +74,14 @@ class LogReader::Verifier {
     return false;
   }
 
-  // Shortens out.range to its intact beginning, or sets out.cold.
-  Status verify(bool after_gap, ColdRead* answered, LogRead& out) const {
+  // Shortens out.range to its intact beginning, or sets out.cold. With `copies`, the checked bytes replace the file.
+  Status verify(bool after_gap, ColdRead* answered, LogRead& out, bool copies = false) const {
     const Segment& segment = log_.segments[index_];
     io::FileRange& range = out.range;
     const ColdQuestion question{ColdQuestion::Kind::kVerify, segment.base, offset_, Offset(0),
                                 range.position};
     const ColdRead::Verification how{LogExaminer::rules(log_, index_), range.position + range.length,
-                                     after_gap};
+                                     after_gap, copies};
     const auto found = LogReader(log_).search<ColdRead::Verified>(
         index_, answered, question, out.cold,
         [&](SegmentSearch& search) { return ColdRead::verify(search, segment.size, question, how, true); });
@@ -89,6 +94,10 @@ class LogReader::Verifier {
     if (found->met_damage && found->end <= range.position) return damaged_at(log_.files.name(), offset_);
     range.length = std::min(range.length, found->end - range.position);
     out.verified_end = found->next;
+    if (copies && !found->copy.empty()) {
+      out.copy = found->copy.slice(0, static_cast<size_t>(range.length));
+      range.file = nullptr;
+    }
     return {};
   }
 
@@ -320,7 +329,7 @@ Result<bool> LogReader::read_segment(size_t index, const ReadRequest& request, O
     out.range.file = std::move(*file);
     const bool after_gap = batch.base_offset > request.offset;
     out.range.seen_cached = !after_gap && verifier.is_hot(out.range);
-    if (!out.range.seen_cached) TRY(verifier.verify(after_gap, answered, out));
+    if (!out.range.seen_cached) TRY(verifier.verify(after_gap, answered, out, length <= request.max_copied));
     if (out.cold) return true;
   }
   out.first_batch_bytes = batch.size;

@@ -26,9 +26,9 @@ struct LogRead {
   // Bytes from the batch that contains `offset` (or the next one, where offsets have gaps) on; may end inside a batch, as
   // in Kafka. length == 0: nothing below the upper bound.
   io::FileRange range;
-  Buffer copy;             // the bytes of `range` if they came from the tail cache; then it has no file
-  Offset segment_base{0};  // with `position`: where `offset` is, Kafka's LogOffsetMetadata
-  int64_t position = 0;    // kUnknownPosition only if the range is empty
+  Buffer copy;  // the bytes of `range` from the tail cache, or as they were verified; then it has no file
+  Offset segment_base{0};               // with `position`: where `offset` is, Kafka's LogOffsetMetadata
+  int64_t position = 0;                 // kUnknownPosition only if the range is empty
   int64_t first_batch_bytes = 0;        // of the first batch, all of it
   bool first_entry_incomplete = false;  // the first batch is larger than what was allowed
   Offset verified_end{0};               // after the last whole batch of the range, if that was verified

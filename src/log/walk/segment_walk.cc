@@ -59,8 +59,17 @@ io::IoResult<Bytes> SegmentWalk::bytes_at(int64_t position, int64_t need) {
     if (bad_blocks_.size() > io::kMaxBadBlocks) return std::unexpected(io::too_many_bad_blocks(*file_));
     block_begin_ = position, block_end_ = position + static_cast<int64_t>(read.bytes);
     bytes_read_ += static_cast<int64_t>(read.bytes);
+    copy_block();
   }
   return Bytes(block_.get() + (position - block_begin_), static_cast<size_t>(block_end_ - position));
+}
+
+void SegmentWalk::copy_block() {
+  const int64_t from = std::max(block_begin_, copy_begin_),
+                to = std::min(block_end_, copy_begin_ + std::ssize(copy_));
+  if (from >= to || from > copied_end_) return;
+  std::copy_n(block_.get() + (from - block_begin_), to - from, copy_.data() + (from - copy_begin_));
+  copied_end_ = std::max(copied_end_, to);
 }
 
 bool SegmentWalk::is_unreadable(int64_t position, int64_t length) const {

@@ -17,6 +17,9 @@ class SegmentWalk {
 
   // For a read that serves the bytes below `end`: looks only at a few headers behind them, and ends at the first bad byte.
   void limit_to(int64_t end);
+  // Keeps the bytes from `position` on as they were checked, because a second read may return others.
+  void copy_to(MutableBytes into, int64_t position) { copy_ = into, copied_end_ = copy_begin_ = position; }
+  int64_t copied_end() const { return copied_end_; }
   // Fails with kBusy instead of waiting for the disk.
   void use_only_cache() { only_cache_ = true; }
   void bypass_cache(bool bypass) { bypass_cache_ = bypass; }
@@ -36,6 +39,7 @@ class SegmentWalk {
     int8_t magic = kMagic2;
   };
   io::IoResult<Bytes> bytes_at(int64_t position, int64_t need);
+  void copy_block();
   bool is_unreadable(int64_t position, int64_t length) const;
   io::IoResult<bool> sum_matches(int8_t magic, int64_t position, int64_t end, uint32_t stored);
   io::IoResult<bool> is_boundary(int64_t position);
@@ -55,6 +59,8 @@ class SegmentWalk {
   std::optional<BadBatch> bad_;  // set: searching for the next batch
   std::unique_ptr<uint8_t[]> block_;
   int64_t block_begin_ = 0, block_end_ = 0;
+  MutableBytes copy_;
+  int64_t copy_begin_ = 0, copied_end_ = 0;
   int64_t bytes_read_ = 0;
   std::set<int64_t> bad_blocks_;
   bool only_cache_ = false;
