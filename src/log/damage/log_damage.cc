@@ -12,7 +12,8 @@ enum DamageRowKind : int64_t {
   kBadIndexesRow = 2,
   kDoubtRow = 3,
   kDirtyRow = 4,
-  kPresumedRow = 5
+  kPresumedRow = 5,
+  kHiddenEpochsRow = 6
 };
 
 }  // namespace
@@ -91,6 +92,10 @@ void LogDamage::set_dirty_from(Offset offset) {
   changed();
 }
 
+void LogDamage::add_hidden_epochs(Offset range_end) {
+  if (hiding_ends_.insert(range_end).second) changed();
+}
+
 void LogDamage::set_log_start(Offset log_start) {
   log_start_ = log_start;
   if (!ranges_.empty() && ranges_.front().first < log_start) changed();
@@ -107,6 +112,7 @@ void LogDamage::forget(Offset from, Offset end) {
 
 void LogDamage::changed() {
   if (ranges_.empty() || ranges_.front().first >= presumed_end_) presumed_end_ = Offset(0);
+  std::erase_if(hiding_ends_, [&](Offset end) { return !contains(end - 1); });
   ++version_;
   if (listener_) listener_();
 }
@@ -120,6 +126,7 @@ std::vector<DamageRow> LogDamage::rows() const {
   if (doubt_) rows.push_back({kDoubtRow, doubt_->from.value, doubt_->end.value, doubt_->transactions.value});
   if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
+  for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   return rows;
 }
 
@@ -133,6 +140,7 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
+    if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

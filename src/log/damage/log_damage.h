@@ -58,6 +58,9 @@ class LogDamage {
   // Nothing proves that the ranges below this offset had records. What no replica has of them was deleted.
   Offset presumed_end() const { return presumed_end_; }
 
+  // A range ends here whose epochs recovery could not learn. If an epoch seems to end here too, it may have ended earlier.
+  bool hides_epochs_before(Offset end) const { return hiding_ends_.contains(end); }
+
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
 
@@ -78,6 +81,7 @@ class LogDamage {
     return range.first == range.end || range.end <= log_start_;
   }
   void set_presumed_end(Offset end) { presumed_end_ = end; }  // before those ranges are set
+  void add_hidden_epochs(Offset range_end);                   // after that range is set
   void set_log_start(Offset log_start);
   // A repair has brought records that compaction must see again, whatever its checkpoint says.
   Offset dirty_from() const { return dirty_from_; }
@@ -97,6 +101,7 @@ class LogDamage {
   std::optional<StateDoubt> doubt_;
   Offset log_start_{0};
   Offset presumed_end_{0};
+  std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;
   std::function<void()> listener_;

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/endian.h"
+#include "log/state/mark_names.h"
 #include "log/state/segment_names.h"
 #include "record/batch_walk.h"
 
@@ -15,6 +16,7 @@ constexpr uint32_t kJournalMagic = 0x4d4a4c31;  // "MJL1"
 constexpr uint64_t kJournalTokenRange = uint64_t{1} << 62;
 constexpr size_t kJournalHeaderBytes = 24;
 constexpr std::string_view kJournalMarkSuffix = ".journal.cleaned";
+constexpr std::string_view kReplayedMarkSuffix = ".replayed.cleaned";
 
 void seal_with_crc(MutableBytes bytes) {
   store_be(bytes.data(), crc32c(bytes.subspan(sizeof(uint32_t))));
@@ -89,6 +91,19 @@ std::string journal_mark_name(JournalToken token) {
 std::optional<JournalToken> parse_journal_mark_name(std::string_view name) {
   const auto number = name.ends_with(kJournalMarkSuffix) ? offset_of_file_name(name) : std::nullopt;
   return number ? std::optional(JournalToken{number->value}) : std::nullopt;
+}
+
+std::string replayed_mark_name(JournalToken token, const ReplayedMark& mark) {
+  return mark_file_name(static_cast<int64_t>(token), {mark.end.value, mark.segment.value, mark.size},
+                        kReplayedMarkSuffix);
+}
+
+std::optional<ReplayedMark> parse_replayed_mark_name(std::string_view name) {
+  ReplayedMark mark;
+  if (!name.ends_with(kReplayedMarkSuffix) ||
+      !parse_mark_fields(name, {&mark.end.value, &mark.segment.value, &mark.size}))
+    return std::nullopt;
+  return mark;
 }
 
 void store_journal_header(const JournalHeader& header, MutableBytes block) {

@@ -34,6 +34,16 @@ bool is_token_of_journal(JournalToken token, uint64_t id);
 std::string journal_mark_name(JournalToken token);
 std::optional<JournalToken> parse_journal_mark_name(std::string_view name);
 
+// A replay renames the mark to this, so that the durable end outlives the journal. The loader moves it into the manifest.
+struct ReplayedMark {
+  Offset end{0};
+  Offset segment{0};
+  int64_t size = 0;  // of the segment, up to `end`
+  auto operator<=>(const ReplayedMark&) const = default;
+};
+std::string replayed_mark_name(JournalToken token, const ReplayedMark& mark);
+std::optional<ReplayedMark> parse_replayed_mark_name(std::string_view name);
+
 struct JournalHeader {
   uint64_t id = 0;  // random, so that no record's content passes for a commit
   int64_t file_bytes = 0;

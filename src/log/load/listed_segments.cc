@@ -240,7 +240,7 @@ io::IoStatus ListedSegments::examine(size_t index, RemovedBatches& removed) {
   return {};
 }
 
-io::IoStatus ListedSegments::relist() {
+io::IoStatus ListedSegments::relist(const ReplayedMark& replayed) {
   const SegmentSet& segments = log_.segments;
   Offset end = std::min(std::max(log_.durable.recovery_point, manifest_.end), segments.end());
   const size_t last = segments.floor(end);
@@ -255,6 +255,13 @@ io::IoStatus ListedSegments::relist() {
       end = listed.back().base;
       listed.back() = {end};
     }
+  }
+  if (const size_t index = segments.floor(replayed.segment);
+      std::min(replayed.end, segments.end()) > end && segments[index].base == replayed.segment) {
+    listed.clear();
+    for (size_t i = 0; i < index; ++i) listed.push_back(segments.listed(i));
+    listed.push_back({replayed.segment, std::min(replayed.size, segments[index].size)});
+    end = std::min(replayed.end, segments.end());
   }
   // A start ignores an epoch without records, so removing it is not worth a write.
   std::optional<EpochEntry> idle_epoch;

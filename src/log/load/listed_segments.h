@@ -34,7 +34,7 @@ class ListedSegments {
   // Examines the closed segments that had damage, or whose size has changed.
   io::IoStatus check_closed(RemovedBatches& removed);
   // Lists the log as it was loaded.
-  io::IoStatus relist();
+  io::IoStatus relist(const ReplayedMark& replayed);
 
  private:
   io::IoResult<std::vector<Offset>> indexes_without_segment(Offset durable_end) const;

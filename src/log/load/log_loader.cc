@@ -28,6 +28,12 @@ Offset end_of_deleted_segments(const std::set<std::string>& names) {
   return Offset(0);
 }
 
+ReplayedMark last_replayed(const std::set<std::string>& names) {
+  ReplayedMark last;
+  for (const std::string& name : names) last = std::max(last, parse_replayed_mark_name(name).value_or(last));
+  return last;
+}
+
 }  // namespace
 
 Status LogLoader::load(LogTruncator& truncator) {
@@ -63,6 +69,8 @@ io::IoStatus LogLoader::load_files() {
     how_.log_start = std::max(how_.log_start, mark.log_start);
   }
   const Offset deleted_below = end_of_deleted_segments(names_);
+  replayed_ = last_replayed(names_);
+  how_.journaled_end = std::max(how_.journaled_end, replayed_.end);
   TRY(tidy());
   TRY_ASSIGN(const Format3Files older, read_format3_files(log_.files, names_));
   TRY(listed_.set_aside_unlisted(removed_));
@@ -83,8 +91,18 @@ io::IoStatus LogLoader::load_files() {
   if (log_.segments.empty()) TRY(start_empty(std::max(how_.log_start, listed_.manifest().state.local_start)));
   TRY(how_.clean_shutdown ? load_clean() : recover());
   TRY(finish());
-  TRY(listed_.relist());
+  TRY(listed_.relist(replayed_));
+  TRY(remove_replayed_marks());
   return remove_names(older.names);
+}
+
+// Durably, because a truncation makes them wrong.
+io::IoStatus LogLoader::remove_replayed_marks() {
+  std::vector<std::string> marks;
+  for (const std::string& name : names_)
+    if (parse_replayed_mark_name(name)) marks.push_back(name);
+  TRY(remove_names(marks));
+  return marks.empty() ? io::IoStatus() : files_.sync_dir(how_.directory);
 }
 
 // Absent files are no reason to raise the log start offset: as a leader, this log would make the others delete their copies.
@@ -172,7 +190,7 @@ io::IoStatus LogLoader::tidy() {
         !names_.contains(offset_file_name(*offset, kLogSuffix)) &&
         names_.contains(offset_file_name(*offset, kLogSuffix) + std::string(kDeletedSuffix)))
       undone.push_back(name);
-    if (name.ends_with(kCleanedSuffix) && !log_.manifest->is_mark(name)) {
+    if (name.ends_with(kCleanedSuffix) && !log_.manifest->is_mark(name) && !parse_replayed_mark_name(name)) {
       doomed.push_back(name);
       if (offset && (!lowest_cleaned || *offset < *lowest_cleaned)) lowest_cleaned = offset;
     }

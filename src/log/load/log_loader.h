@@ -32,6 +32,7 @@ class LogLoader {
   io::IoStatus load_files();
   io::IoStatus make_directory();
   io::IoStatus list();
+  io::IoStatus remove_replayed_marks();
   io::IoStatus tidy();
   io::IoStatus remove_names(const std::vector<std::string>& names);
   io::IoStatus complete_swap(const std::vector<std::string>& swaps);
@@ -51,6 +52,7 @@ class LogLoader {
                                         const std::function<void(const ScannedBatch&)>& visit);
   JudgeRules recovery_rules(size_t index, LeaderEpoch epoch_before) const;
   bool exceeds_witnessed_epoch(const BatchFrame& frame) const;
+  bool witnesses_epoch_before(Offset end) const;
   bool ends_at_witness() const;
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
@@ -83,7 +85,8 @@ class LogLoader {
   RemovedBatches removed_{files_, log_.files.logger(), how_.directory, how_.now_ms};
   std::set<std::string> names_;  // of the files in the directory
   Offset durable_end_{0};        // bad bytes below it are damage, not a torn write
-  Offset known_end_{0};          // the log has reached this far
+  ReplayedMark replayed_;
+  Offset known_end_{0};  // the log has reached this far
   LeaderEpochs stored_epochs_;
   int64_t lone_epochs_ = 0;  // so many of the last batches each began an epoch
   ListedSegments listed_{log_, how_, names_};

@@ -317,10 +317,10 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
       if (entry.start >= range.first && entry.start < std::min(range.end, judging.epochs_end))
         log_.epochs.assign(entry.epoch, entry.start);
     // An epoch may have begun since the last flush. Without it, this log would contradict the intact ones.
-    if (range.first < range.end && range.end == how_.witnessed.end && ends_at_witness() &&
-        log_.segments.bytes() <= how_.witnessed.bytes &&
+    const Offset start = how_.witnessed.epoch_start;
+    if (start >= range.first && start < range.end && ends_at_witness() &&
         log_.epochs->epoch_for_offset(range.end - 1) < how_.witnessed.last_epoch)
-      log_.epochs.assign(how_.witnessed.last_epoch, range.end - 1);
+      log_.epochs.assign(how_.witnessed.last_epoch, start);
     end.valid_bytes = range.end_byte, end.next = range.end;
   };
   const auto on_batch = [&](const ScannedBatch& batch) {
@@ -357,16 +357,18 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
       return std::unexpected(io::IoError{io::IoError::Kind::kClosed, file.path() + ": recovery was stopped"});
   }
   const Offset next = std::max(end.next, segment.base);
-  const bool is_short = is_last && (listed_.lacks_listed_tail() || damage_end > next ||
-                                    (ends_at_witness() && log_.segments.bytes() < how_.witnessed.bytes));
+  const bool is_short =
+      is_last && (listed_.lacks_listed_tail() ||
+                  std::pair(segment.base, segment.size) < std::pair(replayed_.segment, replayed_.size) ||
+                  damage_end > next || (ends_at_witness() && log_.segments.bytes() < how_.witnessed.bytes));
   if (!stopped && is_short && next < durable_end)
     tail = {next, next, segment.base, segment.size, segment.size, "the file is too short"};
   if (tail) {
     tail->end = std::max(known_end_, damage_end);
     if (how_.only_copy && tail->end > tail->first)
       keep(*tail);
-    else if (listed_.manifest().end > next)
-      log_.durable.lost_end = listed_.manifest().end;
+    else if (const Offset synced = std::max(listed_.manifest().end, how_.journaled_end); synced > next)
+      log_.durable.lost_end = synced;
     if (end.valid_bytes < segment.size) end.problem = tail->reason;
   } else if (!stopped && next < durable_end) {
     TRY_ASSIGN(const bool hole, hole_after(index, next));
@@ -374,7 +376,17 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
       keep({next, rules.next_segment, segment.base, segment.size, segment.size, "the batches are missing"});
   }
   examiner.record(index, ranges);
+  for (const DamagedRange& range : ranges)
+    if (range.end > judging.epochs_end && !witnesses_epoch_before(range.end))
+      log_.damage.add_hidden_epochs(range.end);
   return end;
+}
+
+// Whether the witness tells the epoch of the record before `end`.
+bool LogLoader::witnesses_epoch_before(Offset end) const {
+  const LogExtent& witnessed = how_.witnessed;
+  return ends_at_witness() && witnessed.epoch_start >= Offset(0) &&
+         log_.epochs->epoch_for_offset(end - 1) >= LeaderEpoch(witnessed.last_epoch.value - 1);
 }
 
 io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, LeaderEpoch epoch) {

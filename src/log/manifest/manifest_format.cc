@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "log/manifest/side_file.h"
+#include "log/state/mark_names.h"
 #include "log/state/segment_names.h"
 
 namespace moldau {
@@ -104,21 +105,19 @@ ManifestMark ManifestMark::of(const ManifestSlot& slot) {
 }
 
 std::string manifest_mark_name(const ManifestMark& mark) {
-  return offset_file_name(Offset(kFirstMarkNumber + mark.sequence),
-                          fmt::format(".{}-{}-{}-{}{}", mark.log_start.value, mark.first_segment.value,
-                                      mark.last_segment.value, mark.segments, kManifestMarkSuffix));
+  return mark_file_name(
+      kFirstMarkNumber + mark.sequence,
+      {mark.log_start.value, mark.first_segment.value, mark.last_segment.value, mark.segments},
+      kManifestMarkSuffix);
 }
 
 std::optional<ManifestMark> parse_manifest_mark_name(std::string_view name) {
   const auto number = name.ends_with(kManifestMarkSuffix) ? offset_of_file_name(name) : std::nullopt;
   if (!number || number->value < kFirstMarkNumber) return std::nullopt;
   ManifestMark mark{.sequence = number->value - kFirstMarkNumber};
-  std::string_view rest = name.substr(name.find('.') + 1);
-  for (int64_t* value :
-       {&mark.log_start.value, &mark.first_segment.value, &mark.last_segment.value, &mark.segments}) {
-    const std::string_view word = take_until(rest, '-');
-    if (std::from_chars(word.begin(), word.end(), *value).ec != std::errc()) return std::nullopt;
-  }
+  if (!parse_mark_fields(
+          name, {&mark.log_start.value, &mark.first_segment.value, &mark.last_segment.value, &mark.segments}))
+    return std::nullopt;
   return manifest_mark_name(mark) == name ? std::optional(mark) : std::nullopt;
 }
 

@@ -309,6 +309,36 @@ TEST(JournalTest, DamageBeforeAnEntryIsNotTakenForATornWrite) {
   EXPECT_TRUE(log->damage().contains(Offset(0)));
 }
 
+TEST(JournalTest, TheDurableEndSurvivesAPowerLossAtEveryDiskCallOfAStart) {
+  JournalBench b;
+  b.append_to_all(3);
+  const auto image = b.without_unsynced();
+  const auto expect_kept = [&] {
+    const auto again = image->after_power_loss(1, sim::Loss::kEverything);
+    const auto started = b.start(*again);
+    again->flip_bit("/data/t-0/00000000000000000000.log", (2 * std::ssize(b.replicas[0].batches[0])) + 100);
+    const auto log = started->load(started->found().front(), b.how).value();
+    EXPECT_EQ(log->log_end(), Offset(5));
+    EXPECT_TRUE(log->damage().contains(Offset(2)));
+  };
+  image->observe([&](sim::DiskCall, const std::string&) { expect_kept(); });
+  b.expect_recovered(*image);
+  image->observe({});
+  expect_kept();
+  EXPECT_FALSE(image->after_power_loss(1, sim::Loss::kEverything)->tree().contains(".replayed."));
+}
+
+TEST(JournalTest, ASegmentThatShrinksAfterTheReplayHasLostRecords) {
+  JournalBench b;
+  b.append_to_all(3);
+  const auto image = b.without_unsynced();
+  b.start(*image);
+  ASSERT_TRUE((*image->open("/data/t-0/00000000000000000000.log", io::OpenMode::kReadWrite))
+                  ->truncate(3 * std::ssize(b.replicas[0].batches[0])));
+  const auto started = b.start(*image);
+  EXPECT_EQ(started->load(started->found().front(), b.how).value()->parts().durable.lost_end, Offset(5));
+}
+
 TEST(JournalTest, CreationSurvivesAFailureOfEveryDiskCall) {
   for (int64_t skip = 0;; ++skip) {
     const auto disk = test::fresh_disk(1);

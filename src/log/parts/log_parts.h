@@ -38,8 +38,11 @@ struct LogParts {
   LogParts& operator=(const LogParts&) = delete;
 
   LogExtent extent() const {
-    return {segments.end(), epochs->epoch_for_offset(segments.end() - 1).value_or(kNoLeaderEpoch),
-            segments.bytes()};
+    auto entries = epochs->entries();
+    while (!entries.empty() && entries.back().start >= segments.end())
+      entries = entries.first(entries.size() - 1);
+    const EpochEntry last = entries.empty() ? EpochEntry{kNoLeaderEpoch, Offset(-1)} : entries.back();
+    return {segments.end(), last.epoch, segments.bytes(), last.start};
   }
   void note_extent() { files.witness().note(extent()); }  // after each change of the log end or the size
   ManifestUpdate manifest_update() const {

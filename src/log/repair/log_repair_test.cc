@@ -317,15 +317,41 @@ TEST(LogRepairTest, ARaisedOffsetBehindDamageDoesNotRaiseTheLogEnd) {
     }
 }
 
-TEST(LogRepairTest, ADamagedTailKeepsAnEpochThatWasNeverFlushed) {
-  HarmedLog h(false, 40);
-  for (size_t batch = 29; batch < 40; ++batch) h.flip(batch);
-  h.how.only_copy = true;
-  h.how.witnessed = extent_of(*h.log);
-  ASSERT_TRUE(h.open());
-  EXPECT_EQ(extent_of(*h.log).last_epoch, LeaderEpoch(3));
-  ASSERT_TRUE(h.restore());
-  h.expect_whole();
+TEST(LogRepairTest, DamageDoesNotHideTheStartOfAnEpochThatWasNeverFlushed) {
+  for (const size_t end : {33, 40}) {
+    HarmedLog h(false, 40);
+    for (size_t batch = 29; batch < end; ++batch) h.flip(batch);
+    h.how.only_copy = true;
+    h.how.witnessed = extent_of(*h.log);
+    ASSERT_TRUE(h.open());
+    EXPECT_EQ(h.log->leader_epochs().latest(), (EpochEntry{LeaderEpoch(3), h.batches[30].base}));
+    ASSERT_TRUE(h.restore());
+    h.expect_whole();
+  }
+}
+
+TEST(LogRepairTest, TheWitnessKeepsTheStartOfTheLastEpoch) {
+  const auto words = std::make_shared<std::array<int64_t, WitnessSlot::kWords>>();
+  WitnessSlot slot({words, words->data()});
+  for (const int64_t start : {-1L, 0L, 7L, (1L << 30) - 1, (1L << 40) + 5}) {
+    slot.note({Offset(start + 9), LeaderEpoch(4), 100, Offset(start)});
+    EXPECT_EQ(slot.extent().epoch_start, Offset(start));
+    EXPECT_EQ(slot.extent().last_epoch, LeaderEpoch(4));
+  }
+}
+
+TEST(LogRepairTest, AReadReturnsTheBytesThatItHasVerified) {
+  HarmedLog h;
+  ASSERT_TRUE(h.open(h.end));
+  const auto found = test::read_now(*h.log, {.offset = h.batches[12].base,
+                                             .max_bytes = 1,
+                                             .min_one_message = true,
+                                             .upper_bound = h.end,
+                                             .max_copied = 1000});
+  h.flip(12, 2);
+  ASSERT_TRUE(found);
+  EXPECT_FALSE(found->range.file);
+  EXPECT_TRUE(std::ranges::equal(Bytes(found->copy), h.batches[12].bytes));
 }
 
 TEST(LogRepairTest, RetentionLearnsNoTimestampFromADamagedSegment) {

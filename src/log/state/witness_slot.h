@@ -16,6 +16,7 @@ struct LogExtent {
   Offset end{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the record before `end`, if known
   int64_t bytes = 0;                        // the segments have at least this many
+  Offset epoch_start{-1};  // of last_epoch, if known. A slot returns a later offset of a very long epoch
 };
 
 class WitnessSlot {
@@ -32,7 +33,9 @@ class WitnessSlot {
   }
   void note(const LogExtent& extent) {
     store(kEnd, extent.end.value);
-    store(kLastEpoch, extent.last_epoch.value);
+    // One store, so that the start belongs to the epoch. Release 0.3 reads only the lower half.
+    const int64_t start = extent.epoch_start.value < 0 ? 0 : (extent.epoch_start.value % kStartCycle) + 1;
+    store(kLastEpoch, (start << 32) | static_cast<uint32_t>(extent.last_epoch.value));
     store(kBytes, extent.bytes);
     if (words_ && extent.end.value < load(kHighWatermark)) note_high_watermark(extent.end);
   }
@@ -44,12 +47,15 @@ class WitnessSlot {
   }
   PartitionId partition() const { return PartitionId(static_cast<int32_t>(load(kPartition))); }
   LogExtent extent() const {
-    return {Offset(load(kEnd)), LeaderEpoch(static_cast<int32_t>(load(kLastEpoch))), load(kBytes)};
+    const int64_t end = load(kEnd), start = (load(kLastEpoch) >> 32) - 1;
+    return {Offset(end), LeaderEpoch(static_cast<int32_t>(load(kLastEpoch))), load(kBytes),
+            Offset(start < 0 || start >= end ? -1 : end - 1 - ((end - 1 - start) % kStartCycle))};
   }
   Offset high_watermark() const { return std::min(Offset(load(kHighWatermark)), Offset(load(kEnd))); }
   bool has_failed() const { return load(kFailed) != 0; }
 
  private:
+  static constexpr int64_t kStartCycle = 1 << 30;
   enum Word { kTopicHigh, kTopicLow, kPartition, kEnd, kLastEpoch, kBytes, kFailed, kHighWatermark };
 
   // Volatile, because the reader is the next process.

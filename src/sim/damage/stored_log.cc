@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "log/journal/driver/journal_replay.h"
+#include "log/journal/journal_format.h"
 #include "log/manifest/manifest_format.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/segment_names.h"
@@ -72,9 +73,12 @@ int64_t provably_durable_end(const SimFileSystem& disk, const std::string& direc
   if (const auto slot =
           parse_manifest_file(copy->read_whole(fmt::format("{}/{}", directory, kManifestFile)).value_or("")))
     end = std::max(end, slot->manifest.end);
-  for (const std::string& path : disk.files_below(directory))
+  for (const std::string& path : disk.files_below(directory)) {
+    if (const auto mark = parse_replayed_mark_name(path.substr(path.rfind('/') + 1)))
+      end = std::max(end, mark->end);
     if (path.ends_with(kSnapshotSuffix) && disk.content(path.substr(0, path.rfind('.')).append(kLogSuffix)))
       end = std::max(end, offset_of_path(path).value_or(end));
+  }
   return end.value;
 }
 

@@ -81,8 +81,17 @@ class MarkedLogs {
     return {};
   }
 
-  io::IoStatus remove_marks() {
-    for (const std::string& mark : marks_) TRY(files_.remove(mark));
+  io::IoStatus replace_marks() {
+    for (const auto& [log, entries] : marked_) {
+      const JournalEntry& last = entries.back();
+      const ReplayedMark mark{last.end.offset, last.place.segment,
+                              last.place.position + std::ssize(last.batches)};
+      const std::string directory = journal_path(root_, log + "/");
+      io::IoStatus renamed = files_.rename(directory + journal_mark_name(last.place.token),
+                                           directory + replayed_mark_name(last.place.token, mark));
+      if (!renamed && renamed.error().kind != io::IoError::Kind::kNoSpace) return renamed;
+    }
+    for (const std::string& mark : marks_) TRY(files_.remove_all(mark));
     return io::call_overlapped(marks_.size(), threads_,
                                [this](size_t i) { return files_.sync_dir(parent_directory(marks_[i])); });
   }
@@ -172,7 +181,7 @@ io::IoResult<JournalSummary> replay_journal(io::FileSystem& files, io::Logger& l
                  logs.damage() + ". Synced records may be missing here; other replicas can restore them");
     TRY(state.set_journal_damaged(true));
   }
-  TRY(logs.remove_marks());
+  TRY(logs.replace_marks());
   summary.damaged = state.journal_damaged();
   return summary;
 }

@@ -16,7 +16,7 @@ struct JournalSummary {
   bool damaged = false;  // records that were acknowledged as synced may be missing
 };
 
-// Writes the entries of the marked logs in `root` into their segments, syncs those, and removes the marks. A log that was moved
+// Writes the entries of the marked logs in `root` into their segments, syncs those, and replaces the marks. A log that was moved
 // by hand gets them from the journal of another of `log_dirs`. May be repeated after a crash or an error.
 // Damage counts until remove_journal().
 io::IoResult<JournalSummary> replay_journal(io::FileSystem& files, io::Logger& logger,
