@@ -111,6 +111,35 @@ TEST(Durability, a_last_batch_with_an_epoch_that_never_began_counts_as_damaged) 
   b.wait([&] { return log.damage().contains(Offset(3)); });
 }
 
+TEST(Durability, a_leader_neither_denies_nor_confirms_an_epoch_that_damage_may_hide) {
+  BrokerBench b(3);
+  b.host_topic("t");
+  for (int epoch = 0; epoch < 3; ++epoch) {
+    b.produce_many("t", 2);
+    b.change_topic("t");
+    b.apply();
+  }
+  const int64_t batch_bytes = b.partition("t")->log().size() / 6;
+  for (const int batch : {2, 3})
+    b.disk().flip_bit("/data/t-0/00000000000000000000.log", (batch * batch_bytes) + 30, 0);
+  b.add_replica("t", BrokerId(2));
+  b.restart(Crash::kProcessKill);
+  b.apply();
+  const auto ask = [&](int epoch) {
+    return b.partition("t")->reader().end_offset_for_epoch({.epoch = LeaderEpoch(epoch)});
+  };
+  EXPECT_EQ(ask(1).error, ErrorCode::kKafkaStorageError);
+  EXPECT_EQ(ask(2).end_offset, Offset(6));
+  ports::FetchRequest request;
+  request.replica.emplace().id = BrokerId(2);
+  for (const int epoch : {0, 1}) {
+    ports::FetchPart part;
+    part.offset = Offset(4), part.last_fetched_epoch = LeaderEpoch(epoch);
+    EXPECT_EQ(b.partition("t")->reader().read(request, part, {}, nullptr).outcome.error,
+              ErrorCode::kKafkaStorageError);
+  }
+}
+
 TEST(Durability, a_stop_before_the_first_image_keeps_the_evidence_of_a_lost_log) {
   BrokerBench b(3);
   fill_and_checkpoint(b);

@@ -34,8 +34,9 @@ bool has_own_lineage(const RepairTarget& target, const RepairSource& source, con
   const auto entries = target.epochs.entries();
   const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
   const bool precedes_epoch = next != entries.end() && next->start <= target.range.end;
-  // Recovery lets an epoch whose start the damage hides begin as late as it can. A deposed leader has other records before that.
-  const bool may_be_guess = precedes_epoch && next->start >= target.range.end - 1;
+  // The damage may hide the next epoch's start, or a whole epoch before it. A deposed leader has other records there.
+  const bool may_be_guess =
+      precedes_epoch && (next->start >= target.range.end - 1 || own < LeaderEpoch(next->epoch.value - 1));
   if (own == batch.leader_epoch)
     return !may_be_guess || source.in_sync || batch.last_offset < copy.high_watermark;
   // Both logs followed the next epoch's leader, so they agree on its earlier batches.

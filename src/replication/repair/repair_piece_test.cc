@@ -89,6 +89,13 @@ TEST_F(RepairPieceTest, EarlierEpochsOfAnOutOfSyncCopyMustBeCommittedWhereAnEpoc
   }
 }
 
+TEST_F(RepairPieceTest, AWholeEpochMayBeHiddenBeforeAKnownStart) {
+  epochs_.assign(LeaderEpoch(5), Offset(11));
+  source_.in_sync = source_.both_in_sync = false;
+  copy_.high_watermark = Offset(10);
+  EXPECT_EQ(plan(batches({10, 11, 12})).verdict, Verdict::kUnusable);
+}
+
 TEST_F(RepairPieceTest, BatchesWithoutEpochMustBeCommitted) {
   copy_.high_watermark = Offset(12);
   EXPECT_EQ(plan(batches({10, 11, 12}, {}, -1)).end, Offset(12));

@@ -7,6 +7,14 @@
 #include "replication/replica/partition_tier.h"
 
 namespace moldau {
+namespace {
+
+// Nobody may truncate then: the repair may need a follower's batches, and a consumer would read records twice.
+bool may_hide_epoch(const Log& log, LeaderEpoch asked, const EpochEndOffset& found) {
+  return found.epoch < asked && log.damage().doubt() && log.damage().contains(found.end_offset - 1);
+}
+
+}  // namespace
 
 // ---- records
 
@@ -61,6 +69,8 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
     if (request.replica && !role_.accepts_records()) outcome = {.error = ErrorCode::kNotLeaderOrFollower};
     return read;
   }
+  if (request.replica && has_unproven_tail(request.replica->id, part))
+    return {.outcome = {.error = ErrorCode::kKafkaStorageError}};
   if (log().is_remote(part.offset)) {  // neither settled nor a follower's progress
     if (request.replica) outcome.error = ErrorCode::kOffsetMovedToTieredStorage;
     read.not_here = !request.replica;
@@ -146,13 +156,18 @@ bool PartitionReader::diverges(const ports::FetchPart& part, ports::FetchOutcome
     return true;
   }
   if (end->epoch >= part.last_fetched_epoch && end->end_offset >= part.offset) return false;
-  // The damage may hide the follower's epoch, and the repair may need the follower's batches.
-  if (end->epoch < part.last_fetched_epoch && log().damage().doubt() &&
-      log().damage().contains(end->end_offset - 1))
+  if (may_hide_epoch(log(), part.last_fetched_epoch, *end))
     outcome = {.error = ErrorCode::kKafkaStorageError};
   else
     outcome.diverging = std::pair(end->epoch, end->end_offset);
   return true;
+}
+
+// A deposed leader's log may end where this one only seems to leave that epoch. It waits for the repair, or it would supply it.
+bool PartitionReader::has_unproven_tail(BrokerId follower, const ports::FetchPart& part) const {
+  return log().damage().hides_epochs_before(part.offset) && role_.leader() &&
+         !lists(role_.leader()->isr(), follower) &&
+         log().leader_epochs().epoch_for_offset(part.offset) > part.last_fetched_epoch;
 }
 
 // A follower that isn't in sync gets nothing while those of its kind get more than they may.
@@ -282,6 +297,7 @@ ports::EpochAnswer PartitionReader::end_offset_for_epoch(const ports::EpochQuery
       owner_.repairing() ? ErrorCode::kNotLeaderOrFollower : role_.check_leader(query.current_leader_epoch);
   if (answer.error != ErrorCode::kNone) return answer;
   if (const auto end = log().end_offset_for_epoch(query.epoch)) {
+    if (may_hide_epoch(log(), query.epoch, *end)) return {.error = ErrorCode::kKafkaStorageError};
     answer.epoch = end->epoch;
     answer.end_offset = end->end_offset;
   }

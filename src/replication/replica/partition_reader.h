@@ -18,7 +18,7 @@ class PartitionReader {
     int64_t max_bytes;
     bool min_one_message;
     bool first;  // of the fetch: what a follower asks for tells how far it is; what it waited for doesn't
-    int64_t max_copied = 0;  // records up to this length may come from the tail cache, as FetchOutcome::copy
+    int64_t max_copied = 0;  // records up to this length may come as FetchOutcome::copy
   };
   Read read(const ports::FetchRequest& request, const ports::FetchPart& part, const ReadLimits& limits,
             const std::shared_ptr<ColdRead>& answered = nullptr);
@@ -45,6 +45,7 @@ class PartitionReader {
   Offset readable_end(const ports::FetchRequest& request) const;
   ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
   bool diverges(const ports::FetchPart& part, ports::FetchOutcome& outcome) const;
+  bool has_unproven_tail(BrokerId follower, const ports::FetchPart& part) const;
   bool is_held_back(const ports::FetchRequest& request) const;
   bool is_settled(const ports::FetchRequest& request, const ports::FetchPart& part,
                   const ports::FetchOutcome& outcome) const;
