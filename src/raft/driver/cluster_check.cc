@@ -21,7 +21,9 @@ std::string cluster_mismatch(const std::string& who, std::string_view theirs, co
 
 // `whose` names the rejected node; `id` is the other cluster's.
 std::string mismatch_remedy(const std::string& whose, std::string_view id) {
-  return ". Set the correct controllers in " + whose +
+  return ". If both were in one cluster before, restore cluster.id in meta.properties on the one that "
+         "differs from all other nodes. Otherwise set the correct controllers in " +
+         whose +
          " configuration, or format empty directories there for the other cluster: "
          "moldau storage format --cluster-id " +
          std::string(id) + " --config FILE";

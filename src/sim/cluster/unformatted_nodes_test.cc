@@ -304,6 +304,7 @@ TEST_P(UnformattedNodes, S49_a_broker_of_another_cluster_says_both_ids) {
     return false;
   };
   ASSERT_TRUE(until([&] { return both(""); }, 10s));
+  EXPECT_TRUE(said(4, "restore cluster.id in meta.properties"));
   EXPECT_TRUE(said(4, "there for the other cluster: moldau storage format --cluster-id "));
   EXPECT_TRUE(until([&] { return both("waits for a leader of the metadata quorum: "); }, 10s));
   EXPECT_FALSE(is_running(4));
