@@ -257,7 +257,11 @@ void ClusterWorld::bury() {
   }
   for (Node& node : nodes_) {
     if (!node.running()) continue;
-    const auto& failure = node.process().failure();
+    std::optional<Error> failure = node.process().failure();
+    // With another cluster id, it says so at once, and exits only after its registration has timed out.
+    if (const RaftDriver* raft = node.process().inside().raft;
+        node.has_harmed_identity && raft && !raft->refused_by().empty())
+      failure = Error{ErrorCode::kInconsistentClusterId, raft->refused_by()};
     if (!failure) continue;
     if (node.id == plan_.victim)
       note("victim: it gave up", failure->message);
@@ -269,7 +273,7 @@ void ClusterWorld::bury() {
     crash(node, node.must_lose_power ? Crash::kPowerLoss : Crash::kProcessKill);
     if (node.id != plan_.victim || node.refusals < 2) continue;
     note("victim: it is wiped", "it refuses to start");
-    node.refusals = 0;
+    node.refusals = 0, node.has_harmed_identity = false;
     wipe(node);
   }
 }

@@ -31,6 +31,7 @@ class ClusterWorld {
     Instant stands_still_until{};  // some of its lanes may: it is paused, or its disk stalls
     int64_t served_on_mount = -1;  // SimFileSystem::mounts() when its last process served; -1: it never did
     int refusals = 0;              // of the victim: starts that failed in a row
+    bool has_harmed_identity = false;  // meta.properties
     config::Properties properties;
     bool running() const { return machine->running(); }
     NodeProcess& process() const { return machine->process<NodeProcess>(); }

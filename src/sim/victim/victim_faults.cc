@@ -136,6 +136,7 @@ void VictimFaults::harm_file() {
     const int bit = static_cast<int>(dice_.below(8));
     cluster_.note("victim: a bit is flipped", fmt::format("{} at byte {}, bit {}", path, position, bit));
     disk().flip_bit(path, position, bit);
+    victim_.has_harmed_identity |= path.ends_with("/meta.properties");
   } else if (size > 0 && dice_.chance(50)) {
     cluster_.note("victim: a file is emptied", path);
     disk().overwrite(path, {});
