@@ -6,6 +6,8 @@
 #include <istream>
 #include <ostream>
 
+#include "base/text_decoder.h"
+
 namespace moldau::cli {
 namespace {
 
@@ -39,7 +41,10 @@ Result<std::string> read_hidden_line(Session& session, std::string_view prompt) 
 }
 
 Result<std::string> read_password_text(Session& session, const std::string& file) {
-  if (!file.empty()) return session.read_file(file);
+  if (!file.empty()) {
+    TRY_ASSIGN(const std::string bytes, session.read_file(file));
+    return decode_text(bytes);
+  }
   TRY_ASSIGN(std::string password, read_hidden_line(session, "New password: "));
   if (session.interactive && !password.empty() && read_hidden_line(session, "Repeat it: ") != password)
     return fail(ErrorCode::kUnacceptableCredential, "the two passwords differ; nothing was changed");

@@ -96,7 +96,7 @@ def user_command_gives_an_unformatted_cluster_its_first_user(context):
         assert "CLUSTER_AUTHORIZATION_FAILED" in moldau(login(context, address, "alice", mechanism=mechanism), "user list", 1)[1]
 
     file = context.folder / "password"
-    file.write_text("another one\r\n")
+    file.write_text("\ufeffanother one\r\n")
     assert "SCRAM-SHA-256 credential, whose password stays valid" in moldau(
         admin, f"user set alice --password-file {file} --mechanism scram-sha-512 --iterations 8192")[1]
     moldau(login(context, address, "alice", "another one"), "topic list")
