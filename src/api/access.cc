@@ -1,10 +1,13 @@
 #include "api/access.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include "api/audit/audited_call.h"
 #include "api/authorization.h"
 #include "base/quote.h"
 #include "metadata/topic_names.h"
+#include "security/audit/driver/audit_log.h"
 
 namespace moldau::api {
 namespace {
@@ -62,6 +65,11 @@ bool Access::check(AclOperation operation, ResourceType type, std::string_view n
   if (!by_acl && is_used_by_brokers(operation, type, name) &&
       allows_on_cluster_quietly(AclOperation::kClusterAction))
     return true;
+  if (audit_)
+    audit_->write_or_count(
+        {audit::Kind::kDenial, actor_of(*client_, client_id_), std::string(api_->name),
+         fmt::format("{}:{}", absl::AsciiStrToLower(std::string(authorizer::name_of(type))), name), "DENIED",
+         audit::detail("operation", authorizer::name_of(operation))});
   authorization_->audit(*lane_, [&] {
     constexpr size_t kMaxLoggedName = 512;  // more than any topic's name, and than usual distinguished names
     return fmt::format("denied {} on {} {} to {} from {} in a {} request: {}", authorizer::name_of(operation),

@@ -20,8 +20,8 @@ class Access {
   Access(const Services& services, const Call& call) : Access(services, call, call.lane()) {}
   // For use on another lane than the call's.
   Access(const Services& services, const Call& call, io::Lane& lane)
-      : authorization_(services.authorization), lane_(&lane), api_(&call.api()) {
-    if (authorization_) client_ = call.shared_client();
+      : authorization_(services.authorization), audit_(services.audit), lane_(&lane), api_(&call.api()) {
+    if (authorization_) client_ = call.shared_client(), client_id_ = call.client_id();
   }
 
   bool has_authorizer() const { return authorization_ != nullptr; }
@@ -68,9 +68,11 @@ class Access {
   authorizer::Operations operations(ResourceType type, std::string_view name) const;
 
   Authorization* authorization_;
+  audit::AuditLog* audit_;
   io::Lane* lane_;
   const protocol::ApiInfo* api_;
   std::shared_ptr<const ports::Client> client_;  // null without an authorizer
+  std::string client_id_;
 };
 
 // The error of a denial on a topic, a group, the cluster or a transactional id, with Kafka's message.

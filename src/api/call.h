@@ -92,6 +92,7 @@ class Call {
   // the error would look like an empty success.
   void refuse_whole(const Error& error);
 
+  Responder& responder() { return responder_; }  // for a sink that goes in between
   void reply_nothing() { responder_.send_nothing(); }
   void close(std::string reason) { responder_.close(std::move(reason)); }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/access.h"
+#include "api/audit/audited_call.h"
 #include "api/cluster/api_versions.h"
 #include "api/forward.h"
 #include "api/services.h"
@@ -46,6 +47,7 @@ void Dispatcher::handle(Request request, Responder responder) {
   const bool charged = services_.quotas && services_.quotas->any() && !request.before_authentication;
   Call call(*api, version, correlation_id, client_id.value_or(std::string_view{}), body, std::move(request),
             std::move(responder));
+  if (served && services_.audit) audit_if_changing(services_, call);
   std::optional<QuotaScope> quota_scope;
   if (served && charged) quota_scope.emplace(services_, call);
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));

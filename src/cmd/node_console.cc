@@ -27,14 +27,15 @@ std::vector<std::string> console_hosts(const server::NodeOptions& options) {
   return hosts;
 }
 
-console::ConsoleOptions console_options(const server::NodeOptions& options,
+console::ConsoleOptions console_options(const server::NodeOptions& options, audit::AuditLog* audit,
                                         std::shared_ptr<registry::Serde> serde) {
   return {options.node_id,
           options.version,
           {.hosts = console_hosts(options),
            .is_https = server::uses_tls(server::admin_security(options).protocol),
            .allow_remote = options.boolean("moldau.console.allow.remote")},
-          std::move(serde)};
+          std::move(serde),
+          audit};
 }
 
 Result<console::ClusterView> cluster_view(const server::Node& node) {
@@ -53,8 +54,8 @@ Result<console::ClusterView> cluster_view(const server::Node& node) {
 
 NodeConsole::NodeConsole(io::Runtime& runtime, server::Node& node, std::shared_ptr<registry::Serde> serde)
     : clients_(make_console_clients(runtime, [&node]() -> const server::Node& { return node; })),
-      console_(runtime, console_options(node.options(), std::move(serde)), console::api_routes(), *clients_,
-               [&node] { return cluster_view(node); }) {
+      console_(runtime, console_options(node.options(), node.audit_log(), std::move(serde)),
+               console::api_routes(), *clients_, [&node] { return cluster_view(node); }) {
   node.serve_console(console_);
 }
 

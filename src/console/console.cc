@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "console/api/input.h"
 #include "console/assets/assets.h"
+#include "console/audit.h"
 #include "console/gate/responses.h"
 #include "metadata/cluster_image.h"
 #include "security/sasl/scram_keys.h"
@@ -122,7 +123,25 @@ std::optional<http::Response> Console::check(const http::Request& request) {
   ASSERT(lane_.inside());
   Admission admission = admit(request);
   if (admission) return std::nullopt;
-  return std::move(admission.error());
+  return refused(request, std::move(admission.error()));
+}
+
+http::Response Console::refused(const http::Request& request, http::Response response) const {
+  audit_response(options_.audit, event_of(audit::Kind::kDenial, request, {}), response);
+  return response;
+}
+
+Console::Done Console::audited(const http::Request& request, const Admitted& admitted, Done done) const {
+  const bool is_session = admitted.route->path == kSessionPath;
+  std::string user = admitted.identity ? admitted.identity->user : "";
+  if (is_session && admitted.route->method == "POST")
+    user = read_credentials(request.body).value_or(Identity()).user;
+  return [log = options_.audit,
+          event = event_of(is_session ? audit::Kind::kLogin : audit::Kind::kChange, request, user),
+          done = std::move(done)](http::Response response) mutable {
+    audit_response(log, std::move(event), response);
+    done(std::move(response));
+  };
 }
 
 Console::Admission Console::admit(const http::Request& request) {
@@ -179,9 +198,10 @@ Console::Admission Console::admit_call(const http::Request& request, const Route
 void Console::handle(http::Request request, Done done) {
   ASSERT(lane_.inside());
   Admission admitted = admit(request);
-  if (!admitted) return done(std::move(admitted.error()));
+  if (!admitted) return done(refused(request, std::move(admitted.error())));
   const Route* route = admitted->route;
   if (!route) return serve_asset(request.head, std::move(done));
+  if (changes_something(*route)) done = audited(request, *admitted, std::move(done));
   if (route->path != kSessionPath)
     return run_handler(std::move(request), std::move(*admitted), std::move(done));
   if (route->method == "GET") return done(describe_session(*admitted));

@@ -23,6 +23,10 @@
 #include "io/runtime.h"
 #include "registry/serde/serde.h"
 
+namespace moldau::audit {
+class AuditLog;
+}
+
 namespace moldau::console {
 
 using client::Clients, client::Identity, client::Target;
@@ -32,6 +36,7 @@ struct ConsoleOptions {
   std::string version;
   GuardOptions guards;
   std::shared_ptr<registry::Serde> serde;
+  audit::AuditLog* audit = nullptr;
 };
 
 struct ClusterView {
@@ -62,6 +67,8 @@ class Console final : public http::Handler {
   using Admission = std::expected<Admitted, http::Response>;
 
   Admission admit(const http::Request& request);
+  http::Response refused(const http::Request& request, http::Response response) const;
+  Done audited(const http::Request& request, const Admitted& admitted, Done done) const;
   Admission admit_call(const http::Request& request, const Route& route);
   void serve_asset(const http::RequestHead& head, Done done);
   void run_handler(http::Request request, Admitted admitted, Done done);

@@ -74,6 +74,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   ~Connection() override;
 
   void require_sasl(SaslListener& listener, SaslLane& shared);  // before start()
+  bool uses_sasl() const { return sasl_ != nullptr; }
   void start() { wait_readable(); }
   void end(std::string_view reason);  // at once: drops waiting requests and unsent responses
 

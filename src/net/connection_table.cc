@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/login_audit.h"
 #include "net/node_client_id.h"
 #include "security/quota/driver/node_quotas.h"
 
@@ -21,7 +22,7 @@ ConnectionTable::ConnectionTable(io::Lane& lane, io::Runtime& runtime, Connectio
       handler_(handler),
       budget_(options_.memory_limit),
       responses_(lane, std::max(options_.memory_limit / 2, Connection::kMaxUnsent)),
-      sasl_{lane, {lane, runtime.pool()}, handler, options_.memory_limit / 8} {}
+      sasl_{lane, {lane, runtime.pool()}, handler, options_.memory_limit / 8, 0, {}, options_.audit} {}
 
 ConnectionTable::~ConnectionTable() {
   close_all();
@@ -105,6 +106,8 @@ std::vector<ports::ClientSample> ConnectionTable::sample_clients() {
 
 void ConnectionTable::first_request(Connection& connection, Bytes frame) {
   connection.client_id = header_client_id(frame).substr(0, ports::ClientSample::kMaxTextBytes);
+  if (!connection.uses_sasl() && connection.client().principal != ports::Principal())
+    audit_login(options_.audit, connection.client(), connection.client_id, "TLS");
   identify(connection, is_from_node(frame, options_.kind));
 }
 
@@ -160,6 +163,8 @@ void ConnectionTable::touched(Connection& connection) {
 }
 
 void ConnectionTable::ended(Connection& connection, std::string_view reason) {
+  if (reason.starts_with("the TLS handshake failed"))
+    audit_login(options_.audit, connection.client(), {}, "TLS", reason);
   if (!reason.empty()) {
     logger_.limited(io::Level::kWarn, "net",
                     fmt::format("closed the connection of {} on listener {}: {}",

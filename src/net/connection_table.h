@@ -29,6 +29,7 @@ struct ConnectionOptions {
   std::function<void()> on_excess;
   std::function<void(const io::Endpoint& peer)> on_closed;  // called for each connection; may be empty
   quota::SharedConnectionRates* rates = nullptr;            // null: new connections are not limited
+  audit::AuditLog* audit = nullptr;
 };
 
 class ConnectionTable final : public ConnectionHost {

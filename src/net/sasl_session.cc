@@ -9,6 +9,8 @@
 #include "base/endian.h"
 #include "base/quote.h"
 #include "net/connection.h"
+#include "net/login_audit.h"
+#include "net/node_client_id.h"
 #include "protocol/frame.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
@@ -138,6 +140,7 @@ void SaslSession::handle_versions(api::Request request, api::Responder responder
 void SaslSession::handle_handshake(Turn turn) {
   const auto request = turn.decode<protocol::SaslHandshakeRequest>();
   if (!request) return fail(std::move(turn.responder), "its SaslHandshake request is malformed");
+  client_id_ = header_client_id(turn.frame).substr(0, audit::kMaxTextBytes);
   // Frames behind it may already have been read as requests.
   if (identity_ && turn.version == 0) return fail(std::move(turn.responder), "it needs SaslHandshake v1");
   protocol::SaslHandshakeResponse response;
@@ -237,6 +240,7 @@ Duration SaslSession::begin_session(sasl::Identity identity) {
   }
   expires_ = lifetime ? std::optional(shared_.lane.clock().now() + *lifetime) : std::nullopt;
   connection_.authenticated({.name = identity.name, .token_authenticated = identity.token_authenticated});
+  audit_login(shared_.audit, connection_.client(), client_id_, mechanism_name_);
   identity_ = std::move(identity);
   state_ = State::kSession;
   mechanism_.reset();
@@ -264,6 +268,7 @@ void SaslSession::fail(api::Responder responder, std::string_view cause,
   mechanism_.reset();
   const std::string reason = fmt::format("SASL {}{}{} failed: {}", activity(),
                                          mechanism_name_.empty() ? "" : " with ", mechanism_name_, cause);
+  audit_login(shared_.audit, connection_.client(), client_id_, mechanism_name_, reason);
   timer_ = shared_.lane.after(listener_.options().failure_delay,
                               [responder = std::move(responder), response = std::move(response)]() mutable {
                                 response ? responder.send(*std::move(response)) : responder.send_nothing();

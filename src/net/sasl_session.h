@@ -24,6 +24,10 @@
 #include "net/sasl_step_queue.h"
 #include "security/sasl/mechanism.h"
 
+namespace moldau::audit {
+class AuditLog;
+}
+
 namespace moldau::net {
 
 class Connection;
@@ -53,6 +57,7 @@ struct SaslLane {
   size_t max_unfinished_bytes = 0;
   size_t unfinished_bytes = 0;  // of frames that unauthenticated clients have begun
   std::map<std::string, metrics::AuthenticationCounts> counts;  // by listener
+  audit::AuditLog* audit = nullptr;
 };
 
 class SaslSession final : public api::RequestHandler {
@@ -99,6 +104,7 @@ class SaslSession final : public api::RequestHandler {
   bool has_request_ = false;
   bool raw_tokens_ = false;
   std::string mechanism_name_;
+  std::string client_id_;                             // of the handshake
   std::shared_ptr<sasl::ServerMechanism> mechanism_;  // during an exchange; the pool may be using it
   std::optional<sasl::Rejection> changed_mechanism_;  // A4: Kafka reports it after the handshake
   std::optional<sasl::Identity> identity_;

@@ -248,6 +248,7 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
 }
 
 void ClientSide::open_controllers(api::Services& services) {
+  connection_options_.audit = services.audit;
   services.quotas = &quotas_.quotas();
   for (sasl::ListenerMechanisms* mechanisms : sasl_)
     if (mechanisms) mechanisms->serve(services.images);

@@ -24,6 +24,7 @@
 #include "raft/repair/metadata_repair.h"
 #include "replication/logs/data_directories.h"
 #include "replication/metrics/replica_sampler.h"
+#include "security/audit/driver/audit_log.h"
 #include "server/admin_side.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
@@ -38,6 +39,8 @@
 #include "telemetry/driver/collector.h"
 
 namespace moldau::server {
+
+constexpr std::string_view kAuditLogKey = "moldau.audit.log";
 namespace {
 
 constexpr std::string_view kStartLimit = "server.max.startup.time.ms";
@@ -84,6 +87,7 @@ class Node::Core : public ImageSubscriber,
   const std::string& cluster_id() const { return storage_->identity.cluster_id; }
   std::vector<io::Endpoint> bound() const { return clients_.bound(); }
   std::optional<io::Endpoint> admin_bound() const { return admin_.bound(); }
+  audit::AuditLog* audit_log() { return audit_.get(); }
   AdminSide& admin_side() { return admin_; }
   std::string metadata_version() const {
     if (!follower_) return {};
@@ -130,6 +134,10 @@ class Node::Core : public ImageSubscriber,
   const size_t open_files_;
   const net::DescriptorShares descriptors_;
   NodeEvents events_;
+  const std::shared_ptr<audit::AuditLog> audit_ =
+      options_.text(kAuditLogKey) == "none"
+          ? nullptr
+          : std::make_shared<audit::AuditLog>(process_runtime_, options_.node_id.value);
   NodeSecurity security_;
   ClientSide clients_;
   std::optional<net::Peers> controller_peers_, broker_peers_;
@@ -168,6 +176,9 @@ void Node::Core::start() {
   for (const auto& [logger, level] : options_.log_levels) configs_->set_logger(logger, level);
   for (const std::string& warning : options_.warnings) runtime_.logger().warn("server", warning);
   if (auto loaded = security_.load(); !loaded) return fail(loaded.error());
+  if (const std::string path = options_.text(kAuditLogKey); path.starts_with('/'))
+    if (const auto opened = audit_->use_file(path); !opened)
+      return fail({ErrorCode::kInvalidConfig, std::string(kAuditLogKey) + ": " + opened.error().message});
   controller_peers_.emplace(process_runtime_, security_.to_controllers(), options_.version);
   controller_peers_->on_handshake(
       [this](const protocol::ApiVersionsResponse& response) { on_controller_handshake(response); });
@@ -386,6 +397,7 @@ void Node::Core::serve_controllers() {
                              *voting_, broker_ ? std::optional(broker_->ports()) : std::nullopt},
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
+  services_->audit = audit_.get();
   services_->authorization = authorization_.get();
   if (broker_)
     services_->share_delivery = std::make_shared<api::ShareDelivery>(
@@ -502,7 +514,7 @@ void Node::Core::close_clients() {
     if (reports_) reports_->stop();
     if (storage_service_) storage_service_->stop();
     security_.close();
-    clients_.close([this] { close_logs(); });
+    clients_.close([this] { audit_ ? audit_->close([this] { close_logs(); }) : close_logs(); });
   });
 }
 
@@ -538,6 +550,10 @@ int Node::busy_with_logs(const NodeOptions& options) {
 Node::Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
     : core_(std::make_shared<Core>(runtime, std::move(options), open_files, std::move(events))) {}
 Node::~Node() = default;
+audit::AuditLog* Node::audit_log() {
+  return core_->audit_log();
+}
+
 void Node::serve_console(http::Handler& console) {
   core_->admin_side().serve_console(console);
 }

@@ -26,6 +26,10 @@ namespace moldau::http {
 class Handler;
 }
 
+namespace moldau::audit {
+class AuditLog;
+}
+
 namespace moldau::server {
 
 // A node's parts as invariants look at them, between two of its tasks; each null while it isn't there.
@@ -53,6 +57,7 @@ class Node {
 
   // Before start(). The node closes `console` when it stops.
   void serve_console(http::Handler& console);
+  audit::AuditLog* audit_log();  // null: moldau.audit.log is none
   void start();
   void stop();  // a controlled shutdown; also while it still starts
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "api/audit/audited_call.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_topics.h"
@@ -69,24 +70,26 @@ void log_outcome(io::Logger& logger, const Result<ports::Kept<CreateTopicsRespon
 void create_missing_topics(Services& services, ports::RequestContext context,
                            const std::vector<std::string_view>& names, io::Task done) {
   create_missing_topics(services.controller, services.runtime.logger(), services.auto_create,
-                        std::move(context), names, std::move(done));
+                        std::move(context), names, std::move(done), services.audit);
 }
 
 void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger,
                            const AutoCreateOptions& options, ports::RequestContext context,
-                           const std::vector<std::string_view>& names, io::Task done) {
+                           const std::vector<std::string_view>& names, io::Task done,
+                           audit::AuditLog* audit) {
   ports::Kept<CreateTopicsRequest> request;
   request.message.timeout_ms = options.request_timeout_ms;
   for (std::string_view name : names)
     if (name != kRemoteLogMetadataTopic)
       add_topic(request, options, name);  // tiered/catalog knows its settings
   context.version = kRequestVersion;
-  controller.submit(
-      std::move(context), std::move(request),
-      [&logger, done = std::move(done)](Result<ports::Kept<CreateTopicsResponse>> answer) mutable {
-        log_outcome(logger, answer);
-        done();
-      });
+  controller.submit(context, std::move(request),
+                    [&logger, audit, context,
+                     done = std::move(done)](Result<ports::Kept<CreateTopicsResponse>> answer) mutable {
+                      log_outcome(logger, answer);
+                      if (answer) audit_created_topics(audit, context, answer->message);
+                      done();
+                    });
 }
 
 }  // namespace moldau::api

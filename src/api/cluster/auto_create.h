@@ -9,6 +9,10 @@
 #include "io/logger.h"
 #include "ports/controller.h"
 
+namespace moldau::audit {
+class AuditLog;
+}
+
 namespace moldau::api {
 
 struct Services;
@@ -34,6 +38,7 @@ void create_missing_topics(Services& services, ports::RequestContext context,
                            const std::vector<std::string_view>& names, io::Task done);
 void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger,
                            const AutoCreateOptions& options, ports::RequestContext context,
-                           const std::vector<std::string_view>& names, io::Task done);
+                           const std::vector<std::string_view>& names, io::Task done,
+                           audit::AuditLog* audit = nullptr);
 
 }  // namespace moldau::api

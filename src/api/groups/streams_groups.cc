@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/access.h"
+#include "api/audit/audited_call.h"
 #include "api/groups/group_call.h"
 #include "api/repeats.h"
 #include "api/waiting_call.h"
@@ -122,10 +123,11 @@ void create_internal_topics(Services& services, Call call, StreamsResponse plann
   const auto waiting =
       WaitingCall::start(std::move(call), from_ms(response->message.heartbeat_interval_ms / 4 + 1),
                          [response](Call& late) { late.reply(response->message); });
-  services.controller.submit(std::move(context), std::move(missing),
-                             [&services, &underway, names = std::move(names), response,
+  services.controller.submit(context, std::move(missing),
+                             [&services, context, &underway, names = std::move(names), response,
                               waiting](const Result<ports::Kept<protocol::CreateTopicsResponse>>& result) {
                                for (const std::string& name : names) underway.erase(name);
+                               if (result) audit_created_topics(services.audit, context, result->message);
                                if (const auto failure = creation_failure(result)) {
                                  services.runtime.logger().limited(
                                      io::Level::kWarn, "api",

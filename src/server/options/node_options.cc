@@ -370,6 +370,12 @@ Status check_authorizer(NodeOptions& options) {
   return authorizer::check_configuration(options.given, node, options.warnings);
 }
 
+Status check_audit_log(NodeOptions& options) {
+  const std::string target = options.text("moldau.audit.log");
+  if (target == "stdout" || target == "none" || target.starts_with('/')) return {};
+  return invalid_config("moldau.audit.log must be stdout, none or the absolute path of a file");
+}
+
 Status read_admin_listener(NodeOptions& options) {
   constexpr std::string_view kDefault = "127.0.0.1:9404";  // where JMX exporters are looked for
   const auto given = options.given.find(kAdminListenerKey);
@@ -508,6 +514,7 @@ class OptionsChecker {
     }
     if (run(read_admin_listener)) run(check_admin_port);
     run(check_console_hosts);
+    run(check_audit_log);
     if (has_listeners && has_secrets) run(check_security_options);
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);

@@ -1,0 +1,190 @@
+#include "api/audit/changes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "api/audit/details.h"
+#include "protocol/field_access.h"
+#include "protocol/json.h"
+
+namespace moldau::api {
+namespace {
+
+constexpr auto change_rules() {
+  using enum protocol::ApiKey;
+  return std::to_array<ChangeRule>({
+      {kOffsetCommit, "group"},
+      {kLeaveGroup, "group"},
+      {kCreateTopics, "topic", {"topics"}, "topics"},
+      {kDeleteTopics, "topic", {"topics", "topicNames"}, "responses"},
+      {kDeleteRecords, "topic", {"topics"}, "topics"},
+      {kWriteTxnMarkers, "producer", {"markers"}, "markers"},
+      {kCreateAcls, "acl", {"creations"}, "results"},
+      {kDeleteAcls, "acl", {"filters"}, "filterResults"},
+      {kAlterConfigs, "", {"resources"}, "responses"},
+      {kAlterReplicaLogDirs, "log-dirs"},
+      {kCreatePartitions, "topic", {"topics"}, "results"},
+      {kCreateDelegationToken, "token"},
+      {kRenewDelegationToken, "token"},
+      {kExpireDelegationToken, "token"},
+      {kDeleteGroups, "group", {"groupsNames"}, "results"},
+      {kElectLeaders, "topic", {"topicPartitions"}, "replicaElectionResults"},
+      {kIncrementalAlterConfigs, "", {"resources"}, "responses"},
+      {kAlterPartitionReassignments, "topic", {"topics"}, "responses"},
+      {kOffsetDelete, "group"},
+      {kAlterClientQuotas, "quota", {"entries"}, "entries"},
+      {kAlterUserScramCredentials, "user", {"deletions", "upsertions"}, "results"},
+      {kUpdateFeatures, "feature", {"featureUpdates"}, "results"},
+      {kDescribeCluster, "storage"},  // it carries the requests of `moldau storage`
+      {kUnregisterBroker, "broker"},
+      {kAddRaftVoter, "controller"},
+      {kRemoveRaftVoter, "controller"},
+      {kAlterShareGroupOffsets, "group"},
+      {kDeleteShareGroupOffsets, "group"},
+      {kUnregisterController, "controller"},
+  });
+}
+
+constexpr auto kChangeRules = change_rules();
+static_assert(std::ranges::is_sorted(kChangeRules, {}, &ChangeRule::key));
+
+size_t count_audited_entries(const protocol::StructInfo& info, const void* structure) {
+  size_t count = 1;
+  for (const protocol::FieldInfo& field : info.all()) {
+    if (!field.is(protocol::FieldInfo::kArray)) continue;
+    const void* at = protocol::member(structure, field);
+    if (field.structure) {
+      const protocol::StructArray array = protocol::struct_array(field, at);
+      for (size_t i = 0; i < array.count; ++i)
+        count += count_audited_entries(*field.structure, array.first + (i * field.structure->size));
+    } else if (field.type == protocol::FieldType::kString) {
+      if (const auto* names = protocol::scalar_array<std::string_view>(field, at)) count += names->size();
+    }
+  }
+  return count;
+}
+
+bool fits_as_json(const protocol::AnyMessage& message) {
+  return count_audited_entries(*message.info().root, message.get()) <= kMaxAuditedEntries;
+}
+
+std::string quota_entity_name(const json::Value& entity) {
+  std::set<std::string> parts;
+  for (const json::Value& part : json::elements(&entity))
+    parts.insert(fmt::format("{}={}", json::as_string(json::find(&part, "entityType")).value_or(""),
+                             json::as_string(json::find(&part, "entityName")).value_or("<default>")));
+  return fmt::format("{}", fmt::join(parts, ","));
+}
+
+std::string item_name(const json::Value& item) {
+  if (const auto text = json::as_string(&item)) return std::string(*text);
+  if (item.is_number()) return json::serialize(item);
+  if (const json::Value* entity = json::find(&item, "entity")) return quota_entity_name(*entity);
+  for (const char* field :
+       {"name", "topic", "topicName", "topicId", "groupId", "user", "feature", "principal", "principalFilter",
+        "resourceName", "producerId", "brokerId", "voterId", "controllerId", "tokenId", "storage"})
+    if (const json::Value* name = json::find(&item, field); name && !name->is_null()) return item_name(*name);
+  return {};
+}
+
+std::string resource_of_item(const ChangeRule& rule, const json::Value& item) {
+  const std::string name = item_name(item);
+  return fmt::format("{}{}{}", rule.type.empty() ? config_resource_type(item) : rule.type,
+                     name.empty() ? "" : ":", name);
+}
+
+ErrorCode error_in(const json::Value& part) {
+  return static_cast<ErrorCode>(json::as_integer<int16_t>(json::find(&part, "errorCode")).value_or(0));
+}
+
+// An error covers all below it. A success counts only where nothing below it has a code. True: it has found a code.
+bool collect_results(const json::Value& part, std::set<std::string_view>& results) {
+  if (!part.is_object()) return false;
+  if (error_in(part) != ErrorCode::kNone) {
+    results.insert(error_name(error_in(part)));
+    return true;
+  }
+  bool found = false;
+  for (const auto& field : part.get_object())
+    for (const json::Value& inner : json::elements(&field.value())) found |= collect_results(inner, results);
+  if (found || !json::find(&part, "errorCode")) return found;
+  results.insert(audit::kOk);
+  return true;
+}
+
+// Finds the part of a response that belongs to an item of the request.
+class ItemOutcomes {
+ public:
+  ItemOutcomes(const ChangeRule& rule, const json::Value& response)
+      : rule_(rule), response_(response), parts_(json::elements(json::find(&response, rule.results))) {
+    for (const json::Value& part : parts_) {
+      by_resource_.emplace(resource_of_item(rule, part), &part);
+      if (const json::Value* id = json::find(&part, "topicId")) by_id_.emplace(item_name(*id), &part);
+    }
+  }
+
+  const json::Value& of(const json::Value& item, size_t index) const {
+    if (parts_.empty() || error_in(response_) != ErrorCode::kNone) return response_;
+    if (rule_.type == "acl") return index < parts_.size() ? parts_[index] : none_;
+    const json::Value* name = json::find(&item, "name");
+    const bool has_only_id = name && name->is_null();
+    const auto& known = has_only_id ? by_id_ : by_resource_;
+    const auto found = known.find(has_only_id ? item_name(item) : resource_of_item(rule_, item));
+    return found == known.end() ? none_ : *found->second;
+  }
+
+ private:
+  const ChangeRule& rule_;
+  const json::Value& response_;
+  const json::Value none_;
+  std::span<const json::Value> parts_;
+  std::map<std::string, const json::Value*> by_resource_, by_id_;
+};
+
+std::string result_of_outcome(const json::Value& outcome) {
+  std::set<std::string_view> results;
+  return collect_results(outcome, results) ? fmt::format("{}", fmt::join(results, ",")) : "UNKNOWN";
+}
+
+}  // namespace
+
+const ChangeRule* change_rule(protocol::ApiKey key) {
+  const auto* found = std::ranges::lower_bound(kChangeRules, key, {}, &ChangeRule::key);
+  return found != kChangeRules.end() && found->key == key ? found : nullptr;
+}
+
+std::vector<audit::Event> describe_changes(const ChangeRule& rule, int16_t version,
+                                           const protocol::AnyMessage& request,
+                                           const protocol::AnyMessage* response) {
+  if (!fits_as_json(request))
+    return {{.resource = std::string(rule.type), .result = "UNKNOWN", .details = R"({"truncated":true})"}};
+  const json::Value asked = protocol::to_json_value(request.info(), request.get(), version);
+  if (const json::Value* dry = json::find(&asked, "validateOnly"); dry && dry->as_bool()) return {};
+  const json::Value answered = response && fits_as_json(*response)
+                                   ? protocol::to_json_value(response->info(), response->get(), version)
+                                   : json::Value();
+  const ChangeDetails details(rule, request.info(), asked);
+  std::vector<audit::Event> events;
+  std::map<const json::Value*, std::string> results;  // many items may share one large outcome
+  const auto add = [&](const json::Value& item, std::string_view list, const json::Value& outcome) {
+    std::string& result = results[&outcome];
+    if (result.empty()) result = result_of_outcome(outcome);
+    const bool is_named_later =
+        json::as_string(json::find(&outcome, "name")) || json::find(&outcome, "tokenId");
+    events.push_back({.resource = resource_of_item(rule, is_named_later ? outcome : item),
+                      .result = result,
+                      .details = details.of(item, list, outcome)});
+  };
+  const ItemOutcomes outcomes(rule, answered);
+  for (const std::string_view list : rule.items)
+    for (const json::Value& item : json::elements(json::find(&asked, list)))
+      add(item, list, outcomes.of(item, events.size()));
+  const json::Value* first_list = json::find(&asked, rule.items[0]);
+  if (rule.items[0].empty() || (first_list && first_list->is_null())) add(asked, {}, answered);
+  return events;
+}
+
+}  // namespace moldau::api

@@ -1,0 +1,20 @@
+#include "net/login_audit.h"
+
+#include "api/audit/audited_call.h"
+
+namespace moldau::net {
+
+void audit_login(audit::AuditLog* log, const ports::Client& client, std::string_view client_id,
+                 std::string_view mechanism, std::string_view failure) {
+  if (!log) return;
+  audit::Event event{audit::Kind::kLogin, api::actor_of(client, client_id), std::string(mechanism),
+                     "listener:" + client.listener, std::string(audit::kOk)};
+  if (!failure.empty()) {
+    event.actor.user.clear();
+    event.result = "FAILED";
+    event.details = audit::detail("cause", failure);
+  }
+  log->write_or_count(std::move(event));
+}
+
+}  // namespace moldau::net

@@ -1,0 +1,120 @@
+"""The audit log: docs/operate/audit.md."""
+import json
+import re
+
+import pytest
+from harness import bodies
+from harness.acls import EVERY_ACL, acl, add_users, log_in
+from harness.broker import MOLDAU
+from harness.cluster import Cluster
+from harness.console import ApiError, Console, specification
+from harness.processes import run
+from harness.waiting import wait_until
+
+
+def events(node, **wanted):
+    lines = re.findall(r"^\S+ \S+ INFO (\{.*\}) \(audit", node.log.read_text(), re.MULTILINE)
+    return [event for event in map(json.loads, lines) if wanted.items() <= event.items()]
+
+
+def moldau(node, command, **named):
+    return run([MOLDAU, *command.split(), "-b", node.bootstrap], check=True, **named)
+
+
+def test_audit_names_the_user_and_the_result_of_each_resource(context):
+    node = add_users(context.new_broker(), ["bob"]).start()
+    moldau(node, "topic create ledger")
+    topic_id = node.call("Metadata", 12, {"topics": [{"name": "ledger"}]})["topics"][0]["topic_id"]
+    hostile = 'a"\n\x1b[2J\u202e'
+    with log_in(node.users_port, "admin") as admin:
+        admin.call("CreateAcls", 3, {"creations": [acl("carol", "Read", "Topic", "x"), acl("dave", "Read", "Cluster", "x")]})
+        admin.call("DeleteAcls", 3, {"filters": [EVERY_ACL]})
+        partitions = [{"partition_index": index, "offset": 0} for index in (0, 7)]
+        admin.call("DeleteRecords", 2, {"topics": [{"name": "ledger", "partitions": partitions}], "timeout_ms": 30_000})
+        admin.call("DeleteTopics", 6, {"topics": [{"name": None, "topic_id": topic_id}, {"name": hostile}], "timeout_ms": 30_000})
+    node.stop()
+    found = events(node, user="User:admin", address="127.0.0.1")
+    assert [(event["action"], event["resource"], event["result"]) for event in found] == [
+        ("PLAIN", "listener:USERS", "OK"),
+        ("CreateAcls", "acl:User:carol", "OK"), ("CreateAcls", "acl:User:dave", "INVALID_REQUEST"), ("DeleteAcls", "acl", "OK"),
+        ("DeleteRecords", "topic:ledger", "OK,UNKNOWN_TOPIC_OR_PARTITION"),
+        ("DeleteTopics", "topic:ledger", "OK"), ("DeleteTopics", f"topic:{hostile}", "UNKNOWN_TOPIC_OR_PARTITION")]
+    assert found[3]["details"]["deleted"][0]["operation"] == "Read"
+    assert "\x1b" not in node.log.read_text() and "\u202e" not in node.log.read_text()
+
+
+def test_audit_counts_denials_and_has_no_secrets(context):
+    node = add_users(context.new_broker(), ["bob"]).start()
+    moldau(node, "topic create orders")
+    with log_in(node.users_port, "bob") as bob:
+        for _ in range(300):
+            bob.call("Fetch", 12, bodies.fetch("orders"))
+    with pytest.raises(AssertionError):
+        log_in(node.users_port, "mallory")
+    configs = [{"name": name, "value": "hunter2"} for name in ("ssl.key.password", "listener.name.users.plain.sasl.jaas.config")]
+    configs.append({"name": "log.retention.ms", "value": "5"})
+    node.call("IncrementalAlterConfigs", 1, {"resources": [{"resource_type": 4, "resource_name": "", "configs": configs}]})
+    user = {"name": "carol", "mechanism": 1, "iterations": 4096}
+    node.call("AlterUserScramCredentials", 0, {"upsertions": [{**user, "salt": b"salt", "salted_password": b"x" * 32}]})
+    node.stop()
+    denials = events(node, event="denial", user="User:bob", action="Fetch", resource="topic:orders")
+    assert len(denials) < 10 and sum(event["count"] for event in denials) == 300
+    assert "the user is unknown" in events(node, event="login", result="FAILED")[0]["details"]["cause"]
+    assert [entry["value"] for entry in events(node, resource="broker")[0]["details"]["configs"]] == ["[hidden]", "[hidden]", "5"]
+    assert events(node, resource="user:carol")[0]["details"] == {**user, "mechanism": "SCRAM-SHA-256"}
+
+
+def test_audit_leaves_out_applications_but_not_an_offset_reset(context):
+    node = context.new_broker({"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1"}).start()
+    node.call("Metadata", 12, {"topics": [{"name": "orders"}], "allow_auto_topic_creation": True})
+    wait_until(lambda: events(node, action="AutoCreateTopics", resource="topic:orders"), 30, "the topic")
+    moldau(node, "produce orders", input=b"a\n")
+    moldau(node, "consume orders --group shop --exit")
+    topics = [{"name": "orders", "partitions": [{"partition_index": 0, "committed_offset": 0}]}]
+    node.call("OffsetCommit", 8, {"group_id": "shop", "generation_id_or_member_epoch": -1, "topics": topics})
+    node.stop()
+    assert [(event["action"], event["resource"], event["result"]) for event in events(node)
+            if event["action"] != "AutoCreateTopics"] == [("OffsetCommit", "group:shop", "OK")]
+
+
+def test_audit_has_a_forwarded_change_on_both_nodes(context):
+    cluster = Cluster(context, ["moldau"]).start()
+    broker = cluster.any_alive()
+    moldau(broker, "topic create orders")
+    cluster.stop()
+    for node in cluster.nodes.values():
+        assert [event["forwarded"] for event in events(node, client="moldau-cli", resource="topic:orders", result="OK")] == [node is not broker]
+    assert len(cluster.nodes) == 2
+
+
+def test_audit_covers_every_changing_route_of_the_console(context):
+    node = add_users(context.new_broker({"moldau.console.listener.name": "USERS"}), []).start()
+    console = Console(node)
+    with pytest.raises(ApiError):
+        console.delete("/topics/1")
+    console.log_in("admin", "secret")
+    questions = {"/session", "/acls/check", "/topics/1/records/read", "/topics/1/records/trim/preview", "/group/offsets/preview", "/reassignments/plan"}
+    routes = {(method.upper(), re.sub(r"\{\w+\}", "1", path)) for path, methods in specification()["paths"].items()
+              for method in methods if method in ("post", "put", "patch", "delete")}
+    routes = {(method, f"/api/v1{path}") for method, path in routes if path not in questions}
+    for method, path in routes:
+        console.raw(method, path, {"Content-Type": "application/json", "Authorization": f"Bearer {console.token}"}, None if method == "DELETE" else b"{}")
+    node.stop()
+    found = events(node, event="change", client="console", user="User:admin")
+    assert {(event["action"], event["resource"].removeprefix("console:")) for event in found} == routes
+    assert events(node, event="login", client="console", user="User:admin", result="OK")
+    assert events(node, event="denial", client="console", action="DELETE")
+
+
+def test_audit_file_can_be_rotated_and_falls_back_on_the_log(context, tmp_path):
+    path = tmp_path / "audit.log"
+    node = context.new_broker({"moldau.audit.log": str(path)}).start()
+    for topic in ("first", "second"):
+        moldau(node, f"topic create {topic}")
+        wait_until(lambda: path.exists() and path.read_text(), 30, "a line")
+        assert json.loads(path.read_text())["resource"] == f"topic:{topic}"
+        path.rename(tmp_path / topic)
+    path.mkdir()
+    moldau(node, "topic create third")
+    node.stop()
+    assert [event["resource"] for event in events(node)] == ["topic:third"]
