@@ -295,7 +295,10 @@ std::vector<PartitionName> ClusterWorld::awaiting_operator() {
   for (const Node& node : nodes_)
     if (node.is_broker && (!node.running() || !node.process().is_running() ||
                            node.stands_still_until > world_.now() || image.broker(BrokerId(node.id))->fenced))
-      return {};
+      broker_missed_at_ = world_.now();
+  // One delayed heartbeat can unfence a broker that is still cut off. The election would give up its records.
+  if (!broker_missed_at_) broker_missed_at_ = world_.now();
+  if (world_.now() - *broker_missed_at_ < std::chrono::seconds(3)) return {};
   std::vector<PartitionName> names;
   for (const auto& [id, ledger] : invariants_.partitions()) {
     const PartitionRegistration* p = image.partition(id);

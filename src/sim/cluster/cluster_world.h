@@ -79,7 +79,7 @@ class ClusterWorld {
   }
   // All nodes run, every partition's replicas are all in sync, and lead as the metadata says.
   bool is_settled();
-  // Once all brokers are back: the partitions whose election needs consent, because they have lost so many disks, or because
+  // Once all brokers have been back for more than a session: the partitions whose election needs consent, because they have lost so many disks, or because
   // a replica keeps committed records that the leader lacks.
   std::vector<PartitionName> awaiting_operator();
   bool until(const std::function<bool()>& holds, Duration limit) {
@@ -109,6 +109,7 @@ class ClusterWorld {
   std::vector<Node> nodes_;
   std::map<const SimNode*, int> ids_;
   std::vector<SimNode*> replaced_;
+  std::optional<Instant> broker_missed_at_;  // by the operator
   SimNode* client_ = nullptr;
   WallMs latest_wall_ms_ = 0;
 };
