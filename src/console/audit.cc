@@ -26,6 +26,7 @@ void audit_response(audit::AuditLog* log, audit::Event event, const http::Respon
     return log->write(std::move(event));
   }
   if (event.kind == audit::Kind::kDenial && response.status != 401 && response.status != 403) return;
+  if (event.kind == audit::Kind::kLogin) event.actor.user.clear();  // it may be a password in the wrong field
   const json::Value body = json::parse(response.body).value_or(json::Value());
   event.result = event.kind == audit::Kind::kDenial
                      ? "DENIED"

@@ -268,7 +268,8 @@ void SaslSession::fail(api::Responder responder, std::string_view cause,
   mechanism_.reset();
   const std::string reason = fmt::format("SASL {}{}{} failed: {}", activity(),
                                          mechanism_name_.empty() ? "" : " with ", mechanism_name_, cause);
-  audit_login(shared_.audit, connection_.client(), client_id_, mechanism_name_, reason);
+  if (!mechanism_name_.empty())  // otherwise the client has tried no credentials
+    audit_login(shared_.audit, connection_.client(), client_id_, mechanism_name_, reason);
   timer_ = shared_.lane.after(listener_.options().failure_delay,
                               [responder = std::move(responder), response = std::move(response)]() mutable {
                                 response ? responder.send(*std::move(response)) : responder.send_nothing();

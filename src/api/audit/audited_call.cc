@@ -8,6 +8,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/leave_group.h"
+#include "protocol/messages/offset_commit.h"
 #include "security/audit/driver/audit_log.h"
 
 namespace moldau::api {
@@ -26,10 +27,14 @@ bool is_routine(const Services& services, const Call& call) {
 }
 
 // Empty if this request changes nothing, unlike others of its API.
-std::string_view audited_action(const protocol::ApiInfo& api, const protocol::AnyMessage& request) {
+std::string_view audited_action(const Call& call, const protocol::AnyMessage& request) {
+  const protocol::ApiInfo& api = call.api();
   if (api.key == protocol::ApiKey::kLeaveGroup) {
-    const auto& members = static_cast<const protocol::LeaveGroupRequest*>(request.get())->members;
-    const bool evicts = members.size() > 1 || (members.size() == 1 && members[0].member_id.empty());
+    // A member's id begins with its instance id, or else its client id.
+    const bool evicts = std::ranges::any_of(
+        static_cast<const protocol::LeaveGroupRequest*>(request.get())->members, [&](const auto& member) {
+          return !member.member_id.starts_with(member.group_instance_id.value_or(call.client_id()));
+        });
     return evicts ? api.name : "";
   }
   if (api.key != protocol::ApiKey::kDescribeCluster) return api.name;
@@ -47,8 +52,17 @@ std::string_view audited_action(const protocol::ApiInfo& api, const protocol::An
   return {};
 }
 
-bool may_have_changed(std::string_view result) {
-  return result == audit::kOk || result.contains(',') || result == "UNKNOWN" || result == "REQUEST_TIMED_OUT";
+// A consumer that assigns its own partitions commits just as an administrator resets offsets. Only the offsets may differ
+// between commits that count as repeats.
+std::string committed_partitions(const protocol::OffsetCommitRequest& request) {
+  size_t hash = 0;
+  for (const auto& topic : request.topics) {
+    const size_t of_topic = std::hash<std::string_view>()(topic.name) ^ topic.topic_id.low;
+    for (const auto& partition : topic.partitions)
+      hash +=
+          std::hash<std::string>()(std::to_string(of_topic + static_cast<size_t>(partition.partition_index)));
+  }
+  return std::to_string(hash);
 }
 
 class AuditedResponse final : public ResponseSink {
@@ -90,9 +104,10 @@ class AuditedResponse final : public ResponseSink {
   void write(const protocol::AnyMessage* response) {
     for (audit::Event& event : describe_changes(*change_rule(api_.key), version_, request_, response)) {
       event.actor = actor_, event.action = action_;
-      // A consumer that assigns its own partitions commits just as an administrator resets offsets.
-      const bool may_be_consumer = api_.key == protocol::ApiKey::kOffsetCommit && event.result == audit::kOk;
-      if (may_have_changed(event.result) && !may_be_consumer)
+      if (api_.key == protocol::ApiKey::kOffsetCommit)
+        event.likeness =
+            committed_partitions(*static_cast<const protocol::OffsetCommitRequest*>(request_.get()));
+      if (event.has_success() && event.likeness.empty())
         log_.write(std::move(event));
       else
         log_.write_or_count(std::move(event));
@@ -121,7 +136,7 @@ void audit_if_changing(Services& services, Call& call) {
   protocol::Decoder in(Bytes(call.frame()).subspan(call.body_position()));
   protocol::AnyMessage request(*call.api().request);
   if (!protocol::decode(request.info(), in, call.version(), request.get())) return;  // nor can the handler
-  const std::string_view action = audited_action(call.api(), request);
+  const std::string_view action = audited_action(call, request);
   if (action.empty()) return;
   auto sink = std::make_shared<AuditedResponse>(*services.audit, call, std::move(request), action);
   call.responder() = Responder(std::move(sink), 0, call.lane());

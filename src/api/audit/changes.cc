@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/audit/details.h"
+#include "protocol/codec.h"
 #include "protocol/field_access.h"
 #include "protocol/json.h"
 
@@ -115,38 +116,73 @@ bool collect_results(const json::Value& part, std::set<std::string_view>& result
   return true;
 }
 
-// Finds the part of a response that belongs to an item of the request.
+// Finds the parts of a response that belong to an item of the request. A request may name a resource several times.
 class ItemOutcomes {
  public:
-  ItemOutcomes(const ChangeRule& rule, const json::Value& response)
-      : rule_(rule), response_(response), parts_(json::elements(json::find(&response, rule.results))) {
-    for (const json::Value& part : parts_) {
-      by_resource_.emplace(resource_of_item(rule, part), &part);
-      if (const json::Value* id = json::find(&part, "topicId")) by_id_.emplace(item_name(*id), &part);
+  using Parts = std::span<const json::Value* const>;
+
+  ItemOutcomes(const ChangeRule& rule, const json::Value& response) : rule_(rule), response_(&response) {
+    for (const json::Value& part : json::elements(json::find(&response, rule.results))) {
+      parts_.push_back(&part);
+      by_resource_[resource_of_item(rule, part)].push_back(&part);
+      if (const json::Value* id = json::find(&part, "topicId")) by_id_[item_name(*id)].push_back(&part);
     }
   }
 
-  const json::Value& of(const json::Value& item, size_t index) const {
-    if (parts_.empty() || error_in(response_) != ErrorCode::kNone) return response_;
-    if (rule_.type == "acl") return index < parts_.size() ? parts_[index] : none_;
+  Parts whole() const { return {&response_, 1}; }
+  Parts of(const json::Value& item, size_t index) const {
+    if (parts_.empty() || error_in(*response_) != ErrorCode::kNone) return whole();
+    if (rule_.type == "acl") return index < parts_.size() ? Parts(parts_).subspan(index, 1) : Parts();
     const json::Value* name = json::find(&item, "name");
     const bool has_only_id = name && name->is_null();
     const auto& known = has_only_id ? by_id_ : by_resource_;
     const auto found = known.find(has_only_id ? item_name(item) : resource_of_item(rule_, item));
-    return found == known.end() ? none_ : *found->second;
+    return found == known.end() ? Parts() : found->second;
   }
 
  private:
   const ChangeRule& rule_;
-  const json::Value& response_;
-  const json::Value none_;
-  std::span<const json::Value> parts_;
-  std::map<std::string, const json::Value*> by_resource_, by_id_;
+  const json::Value* response_;
+  std::vector<const json::Value*> parts_;
+  std::map<std::string, std::vector<const json::Value*>> by_resource_, by_id_;
 };
 
-std::string result_of_outcome(const json::Value& outcome) {
+std::string result_of_outcome(ItemOutcomes::Parts parts) {
   std::set<std::string_view> results;
-  return collect_results(outcome, results) ? fmt::format("{}", fmt::join(results, ",")) : "UNKNOWN";
+  for (const json::Value* part : parts) collect_results(*part, results);
+  return results.empty() ? "UNKNOWN" : fmt::format("{}", fmt::join(results, ","));
+}
+
+json::Value json_without_arrays(protocol::StructInfo info, const void* structure, int16_t version) {
+  std::vector<protocol::FieldInfo> fields;
+  for (const protocol::FieldInfo& field : info.untagged())
+    if (!field.is(protocol::FieldInfo::kArray)) fields.push_back(field);
+  info.fields = fields.data(), info.field_count = static_cast<uint16_t>(fields.size()), info.tagged_count = 0;
+  return protocol::to_json_value({.root = &info}, structure, version);
+}
+
+// Padding must not hide what has succeeded.
+std::vector<audit::Event> describe_large_change(const ChangeRule& rule, int16_t version,
+                                                const protocol::AnyMessage& request,
+                                                const protocol::AnyMessage* response) {
+  std::vector<audit::Event> events;
+  const auto add = [&](const protocol::StructInfo& info, const void* named, bool succeeded) {
+    events.push_back({.resource = resource_of_item(rule, json_without_arrays(info, named, version)),
+                      .result = succeeded ? "OK,UNKNOWN" : "UNKNOWN",
+                      .details = R"({"truncated":true})"});
+  };
+  add(*request.info().root, request.get(), false);
+  if (!response) return events;
+  for (const protocol::FieldInfo& field : response->info().root->all()) {
+    if (field.name != rule.results) continue;
+    const protocol::StructArray parts =
+        protocol::struct_array(field, protocol::member(response->get(), field));
+    for (size_t i = 0; i < parts.count && events.size() < kMaxAuditedEntries; ++i)
+      if (const void* part = parts.first + (i * field.structure->size);
+          protocol::has_error(*field.structure, part, ErrorCode::kNone))
+        add(*field.structure, part, true);
+  }
+  return events;
 }
 
 }  // namespace
@@ -159,19 +195,19 @@ const ChangeRule* change_rule(protocol::ApiKey key) {
 std::vector<audit::Event> describe_changes(const ChangeRule& rule, int16_t version,
                                            const protocol::AnyMessage& request,
                                            const protocol::AnyMessage* response) {
-  if (!fits_as_json(request))
-    return {{.resource = std::string(rule.type), .result = "UNKNOWN", .details = R"({"truncated":true})"}};
+  if (!fits_as_json(request) || (response && !fits_as_json(*response)))
+    return describe_large_change(rule, version, request, response);
   const json::Value asked = protocol::to_json_value(request.info(), request.get(), version);
   if (const json::Value* dry = json::find(&asked, "validateOnly"); dry && dry->as_bool()) return {};
-  const json::Value answered = response && fits_as_json(*response)
-                                   ? protocol::to_json_value(response->info(), response->get(), version)
-                                   : json::Value();
+  const json::Value answered =
+      response ? protocol::to_json_value(response->info(), response->get(), version) : json::Value();
   const ChangeDetails details(rule, request.info(), asked);
   std::vector<audit::Event> events;
-  std::map<const json::Value*, std::string> results;  // many items may share one large outcome
-  const auto add = [&](const json::Value& item, std::string_view list, const json::Value& outcome) {
-    std::string& result = results[&outcome];
-    if (result.empty()) result = result_of_outcome(outcome);
+  std::map<const void*, std::string> results;  // many items may share one large outcome
+  const auto add = [&](const json::Value& item, std::string_view list, ItemOutcomes::Parts parts) {
+    std::string& result = results[parts.data()];
+    if (result.empty()) result = result_of_outcome(parts);
+    const json::Value& outcome = parts.empty() ? answered : *parts.front();
     const bool is_named_later =
         json::as_string(json::find(&outcome, "name")) || json::find(&outcome, "tokenId");
     events.push_back({.resource = resource_of_item(rule, is_named_later ? outcome : item),
@@ -183,7 +219,7 @@ std::vector<audit::Event> describe_changes(const ChangeRule& rule, int16_t versi
     for (const json::Value& item : json::elements(json::find(&asked, list)))
       add(item, list, outcomes.of(item, events.size()));
   const json::Value* first_list = json::find(&asked, rule.items[0]);
-  if (rule.items[0].empty() || (first_list && first_list->is_null())) add(asked, {}, answered);
+  if (rule.items[0].empty() || (first_list && first_list->is_null())) add(asked, {}, outcomes.whole());
   return events;
 }
 

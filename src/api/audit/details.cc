@@ -10,7 +10,12 @@ namespace moldau::api {
 namespace {
 
 // The value of an unknown key may be a password too.
-bool is_public_key(std::string_view name) {
+bool is_public_config(const json::Value& entry) {
+  const std::string_view name = json::as_string(json::find(&entry, "name")).value_or(""),
+                         value = json::as_string(json::find(&entry, "value")).value_or("");
+  constexpr std::string_view kLogLevels[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
+  if (config::contains(kLogLevels, value)) return true;
+  if (value.contains("://") && value.contains('@')) return false;
   for (const auto keys :
        {config::broker_keys(), config::topic_keys(), config::group_keys(), config::client_metrics_keys()})
     if (const config::Key* key = config::find(keys, name)) return key->type != config::Type::kPassword;
@@ -89,8 +94,7 @@ json::Value ChangeDetails::copy(std::string_view field, const json::Value& value
     const std::string_view word = value.is_int64() ? word_for_code(rule_, field, value.get_int64()) : "";
     return word.empty() ? value : json::Value(word);
   }
-  const bool is_secret =
-      field == "configs" && !is_public_key(json::as_string(json::find(&value, "name")).value_or(""));
+  const bool is_secret = field == "configs" && !is_public_config(value);
   json::Object members;
   for (const auto& member : value.get_object())
     if (!omitted_.contains(member.key()) &&

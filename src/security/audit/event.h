@@ -29,6 +29,9 @@ struct Event {
   std::string result = {};
   std::string details = {};  // a JSON object, or empty
   int64_t count = 1;
+  std::string likeness = {};  // if set, repeats must have this in common, in place of their details
+
+  bool has_success() const { return ("," + result + ",").contains(",OK,"); }
 };
 
 std::string detail(std::string_view name, std::string_view text);  // an object with one member

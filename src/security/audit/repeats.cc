@@ -5,7 +5,8 @@
 namespace moldau::audit {
 
 bool Repeats::absorb(const Event& event) {
-  Key key{event.kind, event.actor, event.action, event.resource, event.result};
+  Key key{event.kind,     event.actor,  event.action,
+          event.resource, event.result, event.likeness.empty() ? event.details : event.likeness};
   if (const auto known = seen_.find(key); known != seen_.end()) {
     ++known->second.count;
     known->second.details = event.details;
@@ -15,7 +16,7 @@ bool Repeats::absorb(const Event& event) {
     seen_.emplace(std::move(key), event).first->second.count = 0;
     return false;
   }
-  if (event.result == kOk) return false;
+  if (event.has_success()) return false;
   ++unnamed_[event.kind];
   return true;
 }

@@ -22,7 +22,7 @@ class Repeats {
   std::vector<Event> end_interval();
 
  private:
-  using Key = std::tuple<Kind, Actor, std::string, std::string, std::string>;
+  using Key = std::tuple<Kind, Actor, std::string, std::string, std::string, std::string>;
 
   std::map<Key, Event> seen_;
   std::map<Kind, int64_t> unnamed_;

@@ -77,6 +77,23 @@ def test_audit_leaves_out_applications_but_not_an_offset_reset(context):
             if event["action"] != "AutoCreateTopics"] == [("OffsetCommit", "group:shop", "OK")]
 
 
+def test_audit_is_neither_flooded_nor_misled_by_padding(context):
+    node = context.new_broker({"offsets.topic.num.partitions": "1"}).start()
+    for topic in "abc":
+        moldau(node, f"topic create {topic}")
+    for topic in "abc":
+        moldau(node, f"group reset-offsets shop --topic {topic} --to-earliest --execute")
+    node.call("DeleteTopics", 5, {"topic_names": [f"t{number}" for number in range(5000)], "timeout_ms": 0})
+    node.call("DeleteTopics", 5, {"topic_names": ["a"] + ["x"] * 50_000, "timeout_ms": 30_000})
+    moves = [{"name": "b", "partitions": [{"partition_index": index, "replicas": [1]}]} for index in (9, 0)]
+    node.call("AlterPartitionReassignments", 0, {"topics": moves, "timeout_ms": 30_000})
+    node.stop()
+    assert len(events(node)) < 1100
+    assert len(events(node, action="OffsetCommit", result="OK")) == 3
+    assert events(node, action="DeleteTopics", resource="topic:a", result="OK,UNKNOWN")
+    assert events(node, action="AlterPartitionReassignments", result="OK,UNKNOWN_TOPIC_OR_PARTITION")
+
+
 def test_audit_has_a_forwarded_change_on_both_nodes(context):
     cluster = Cluster(context, ["moldau"]).start()
     broker = cluster.any_alive()
