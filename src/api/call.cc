@@ -21,6 +21,22 @@ bool has_top_level_error(const protocol::MessageInfo& response, int16_t version)
   });
 }
 
+void count_errors(const protocol::StructInfo& info, const void* part, Response& response) {
+  for (const protocol::FieldInfo& field : info.all()) {
+    const void* at = protocol::member(part, field);
+    if (field.structure && field.is(protocol::FieldInfo::kArray)) {
+      const protocol::StructArray parts = protocol::struct_array(field, at);
+      for (size_t i = 0; i < parts.count; ++i)
+        count_errors(*field.structure, parts.first + i * field.structure->size, response);
+    }
+    if (field.type != protocol::FieldType::kInt16 || field.is(protocol::FieldInfo::kArray)) continue;
+    const ErrorCode code{protocol::as<int16_t>(at)};
+    if (code == ErrorCode::kNone || !std::string_view(field.name).ends_with("rrorCode")) continue;
+    const auto known = std::ranges::find(response.errors, code, &std::pair<ErrorCode, uint32_t>::first);
+    ++(known == response.errors.end() ? response.errors.emplace_back(code, 0) : *known).second;
+  }
+}
+
 }  // namespace
 
 bool Call::decode_into(const protocol::MessageInfo& info, void* message) {
@@ -69,6 +85,7 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
                                    ? ErrorCode::kNotLeaderOrFollower
                                    : ErrorCode::kNotController;
   response.not_controller = request_.from_envelope && protocol::has_error(*info.root, message, not_active);
+  count_errors(*info.root, message, response);
   response.bytes = std::move(encoded.bytes);
   response.splices.reserve(encoded.splices.size());
   for (const protocol::Splice& splice : encoded.splices) {
@@ -78,17 +95,19 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
 }
 
 void Call::reply_encoded(Bytes response) {
-  if (quotas_) {  // otherwise neither this node nor the controller throttles
-    protocol::Decoder in(response);
-    protocol::AnyMessage message(*api_->response);
-    if (protocol::decode_response_header(in, *api_, version_) &&
-        protocol::decode(message.info(), in, version_, message.get()))
-      return reply(message);
+  Response passed_on;
+  protocol::Decoder in(response);
+  protocol::AnyMessage message(*api_->response);
+  if (protocol::decode_response_header(in, *api_, version_) &&
+      protocol::decode(message.info(), in, version_, message.get())) {
+    if (quotas_) return reply(message);  // otherwise neither this node nor the controller throttles
+    count_errors(*message.info().root, message.get(), passed_on);
   }
   protocol::Encoder out(4 + response.size());
   out.i32(0);  // the length, which net fills in
   out.raw(response);
-  responder_.send({.bytes = out.take().bytes});
+  passed_on.bytes = out.take().bytes;
+  responder_.send(std::move(passed_on));
 }
 
 void Call::refuse(const Error& error) {

@@ -72,7 +72,7 @@ class Call {
   }
   // A response of the controller. If it has a throttle time, the connection is muted.
   void reply(protocol::AnyMessage& response);
-  // A response that another node made to this very request: header and body. It is decoded only if the node has a quota.
+  // A response that another node made to this very request: header and body. It is encoded again only if the node has a quota.
   void reply_encoded(Bytes response);
   // The one answer whose version differs from the request's: ApiVersions to a client that is ahead of us
   // (KIP-511).

@@ -38,6 +38,7 @@ struct Response {
   Buffer bytes;
   std::vector<Splice> splices;
   bool not_controller = false;  // it says NOT_CONTROLLER somewhere; only of a request from an Envelope
+  std::vector<std::pair<ErrorCode, uint32_t>> errors = {};  // how often it has each, for the metrics
 };
 
 // Where the answers of one connection go. Called on the connection's lane, once for each ticket; that the

@@ -359,7 +359,7 @@ void Connection::record(const Slot& slot, Instant finished) {
   if (key == static_cast<int16_t>(protocol::ApiKey::kFetch))
     key = entry.kind == ConnectionLimits::Kind::kNode ? metrics::RequestMetrics::kFollowerFetch
                                                       : metrics::RequestMetrics::kConsumerFetch;
-  host_.metrics().answered(key, slot.frame_size + 4, sent_of_front_, times);
+  host_.metrics().answered(key, slot.frame_size + 4, sent_of_front_, times, slot.response.errors);
   meter.count(finished, slot.frame_size + 4, sent_of_front_);
   if (!slot.text) return;
   host_.logger().debug(

@@ -2,10 +2,13 @@
 // Owner: the lane; others get copies.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "base/error_code.h"
 #include "base/metrics/histogram.h"
 
 namespace moldau::metrics {
@@ -19,10 +22,12 @@ struct ApiCounters {
   uint64_t bytes_in = 0, bytes_out = 0;  // whole frames
   Histogram total_time;                  // from the arrival of the request to the last byte of its answer
   Histogram queue_time, local_time, remote_time, response_queue_time, send_time;
+  std::map<ErrorCode, uint64_t> errors;
   uint64_t requests() const { return total_time.count(); }
   void merge(const ApiCounters& other) {
     bytes_in += other.bytes_in;
     bytes_out += other.bytes_out;
+    for (const auto& [code, count] : other.errors) errors[code] += count;
     total_time.merge(other.total_time);
     queue_time.merge(other.queue_time);
     local_time.merge(other.local_time);
@@ -38,7 +43,8 @@ class RequestMetrics {
   // Fetch requests are counted under these keys, which no API has, in place of their own.
   static constexpr int16_t kConsumerFetch = 126, kFollowerFetch = 127;
 
-  void answered(int16_t api_key, uint64_t bytes_in, uint64_t bytes_out, const RequestTimes& times) {
+  void answered(int16_t api_key, uint64_t bytes_in, uint64_t bytes_out, const RequestTimes& times,
+                std::span<const std::pair<ErrorCode, uint32_t>> errors = {}) {
     const auto key = static_cast<size_t>(static_cast<uint16_t>(api_key));
     if (key >= kApis) return;
     if (key >= by_key_.size()) by_key_.resize(key + 1);
@@ -46,6 +52,7 @@ class RequestMetrics {
     ApiCounters& api = *by_key_[key];
     api.bytes_in += bytes_in;
     api.bytes_out += bytes_out;
+    for (const auto& [code, count] : errors) api.errors[code] += count;
     api.total_time.add(times.total_us);
     api.queue_time.add(times.queue_us);
     api.local_time.add(times.local_us);

@@ -80,6 +80,10 @@ void write_requests(PrometheusText& out, const RequestWindow& requests) {
   out.family("kafka_network_requestmetrics_responsebytes_total", "counter", "bytes of responses");
   for (const auto& [key, api] : requests.total())
     out.sample().label("request", request_label(key)).value(api.bytes_out);
+  out.family("kafka_network_requestmetrics_errors_total", "counter", "error codes in responses");
+  for (const auto& [key, api] : requests.total())
+    for (const auto& [code, count] : api.errors)
+      out.sample().label("request", request_label(key)).label("error", error_name(code)).value(count);
   write_request_times(out, requests);
   out.family("moldau_request_duration_seconds", "histogram",
              "time from a request's arrival to the last byte of its response");

@@ -82,6 +82,7 @@ class BrokerSide final : public ImageSubscriber {
   const DataDirectories& directories() const { return *directories_; }
   const ports::UnknownLogsPort& unknown_logs() const { return *strays_; }
   const Assignment& assignment() const { return *assignment_; }
+  BrokerState state() const { return lifecycle_ ? lifecycle_->state() : BrokerState::kNotRunning; }
   const std::atomic<bool>& is_cut_off() const { return cut_off_->is_cut_off(); }
 
   void on_disk_checked(const io::DiskReserve& disk);

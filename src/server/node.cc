@@ -444,6 +444,13 @@ void Node::Core::add_early_metrics() {
   metrics::add_controller_metrics(metrics_, [this] {
     return controllers_->own() ? controllers_->own()->sample() : metrics::ControllerSample{};
   });
+  metrics_.add([this](const metrics::Scrape&) -> metrics::Writer {
+    if (!broker_) return nullptr;
+    return [state = static_cast<int64_t>(broker_->state())](metrics::PrometheusText& out) {
+      out.gauge("kafka_server_kafkaserver_brokerstate",
+                "1: starting, 2: recovering, 3: running, 6 and 7: stopping", state);
+    };
+  });
   disks_.add_metrics(metrics_);
   security_.add_metrics(metrics_);
   metrics::add_connection_metrics(metrics_, [this](size_t lane) { return clients_.sample(lane); });

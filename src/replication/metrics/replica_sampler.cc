@@ -36,9 +36,14 @@ void sample_lane(const ReplicaParts& parts, const Scrape& scrape, size_t lane,
   const auto sample = std::make_shared<LaneSample>(
       LaneSample{partitions.host()->traffic, fetched.total(), fetched.by_topic()});
   sample->forced_truncations = partitions.host()->forced_truncations;
+  sample->isr_shrinks = partitions.host()->isr_shrinks;
+  sample->isr_expansions = partitions.host()->isr_expansions;
   sample->partitions.reserve(partitions.size());
   const auto visit = [sample, late_before](Partition& partition, io::Task next) {
-    if (partition.has_log()) sample->partitions.push_back(sample_partition(partition, late_before));
+    if (partition.has_log()) {
+      sample->partitions.push_back(sample_partition(partition, late_before));
+      sample->max_follower_lag = std::max(sample->max_follower_lag, partition.follower().lag());
+    }
     next();
   };
   LaneWalk::start(partitions, visit, [sample, done = std::move(done)] { done(std::move(*sample)); });

@@ -161,6 +161,22 @@ void write_counts(PrometheusText& out, const Scrape& scrape, const BrokerSample&
             scrape.is_active_controller ? without_leader : 0);
 }
 
+void write_replication(PrometheusText& out, const BrokerSample& sample) {
+  uint64_t shrinks = 0, expansions = 0;
+  int64_t lag = 0;
+  for (const LaneSample& lane : sample.lanes) {
+    shrinks += lane.isr_shrinks, expansions += lane.isr_expansions;
+    lag = std::max(lag, lane.max_follower_lag);
+  }
+  out.counter("kafka_server_replicamanager_isrshrinks_total", "times that an ISR shrank while this node led",
+              shrinks);
+  out.counter("kafka_server_replicamanager_isrexpands_total", "times that an ISR grew while this node led",
+              expansions);
+  out.family("kafka_server_replicafetchermanager_maxlag", "gauge",
+             "most committed records that a follower here lacks");
+  out.sample().label("clientId", "Replica").value(lag);
+}
+
 template <class Chosen, class Value>
 void write_each(PrometheusText& out, const Rows& rows, std::string_view name, std::string_view help,
                 Chosen&& chosen, Value&& value) {
@@ -252,6 +268,7 @@ void write_topics(PrometheusText& out, const Scrape& scrape, const BrokerSample&
   const Rows rows = rows_of(scrape, sample);
   write_traffic(out, sample, rows);
   write_counts(out, scrape, sample, rows);
+  write_replication(out, sample);
   out.family("kafka_topic_partitions", "gauge", "partitions of a topic");
   for (const TopicRow& row : rows.topics)
     if (row.reported) out.sample_of(row.labels, row.partitions);

@@ -25,6 +25,8 @@ struct LaneSample {
   absl::flat_hash_map<Uuid, FetchTraffic> fetched_by_topic;
   std::vector<PartitionSample> partitions;
   uint64_t forced_truncations = 0;
+  uint64_t isr_shrinks = 0, isr_expansions = 0;
+  int64_t max_follower_lag = 0;
 };
 
 struct BrokerSample {

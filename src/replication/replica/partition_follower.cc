@@ -167,7 +167,13 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
   });
 }
 
+int64_t PartitionFollower::lag() const {
+  if (role_.leader() || leaders_high_watermark_.epoch != role_.epoch()) return 0;
+  return std::max<int64_t>(leaders_high_watermark_.offset - log().log_end(), 0);
+}
+
 void PartitionFollower::follow_offsets(const Fetched& fetched) {
+  leaders_high_watermark_ = {fetched.high_watermark, fetched.epoch};
   role_.follow_high_watermark(fetched.high_watermark);
   role_.compaction().on_leader_bound(fetched.removal_bound);
   const Offset start = std::min(fetched.log_start, role_.high_watermark());

@@ -45,6 +45,7 @@ class PartitionFollower {
   void restart_after(LeaderEpoch epoch, Offset log_start, OffsetAndEpoch last, Done done);
 
   LogPosition position() const;
+  int64_t lag() const;  // behind the high watermark in the last response of the present leader
   void on_flushed() {
     if (when_flushed_) std::exchange(when_flushed_, {})();
   }
@@ -76,6 +77,7 @@ class PartitionFollower {
   std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
   Instant next_check_{};  // before it, the leader gets no further request to check its log
   LeaderEpoch reported_epoch_ = kNoLeaderEpoch;  // its leader has been told of a conflict
+  OffsetAndEpoch leaders_high_watermark_{};
   bool syncing_for_log_start_ = false;
   io::Lifetime lifetime_;
 };

@@ -17,6 +17,11 @@ std::string text(const std::vector<IsrMember>& isr) {
   return out;
 }
 
+void count_isr_change(PartitionHost& host, size_t before, size_t after) {
+  host.isr_shrinks += after < before ? 1 : 0;
+  host.isr_expansions += after > before ? 1 : 0;
+}
+
 }  // namespace
 
 void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
@@ -37,7 +42,9 @@ void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
     if (new_epoch && !owner_.must_flush_first())
       leader_->on_append(log().log_end(), now);  // else the flush will show it
     leader_->set_rules(leader_rules());
+    const size_t in_sync = leader_->isr().size();
     leader_->change(std::move(term), now);
+    count_isr_change(host_, in_sync, leader_->isr().size());
   } else {
     if (log().options().may_be_remote())  // only committed records are uploaded
       known_high_watermark = std::max(known_high_watermark, log().local_start());
@@ -226,7 +233,9 @@ void PartitionRole::shrink_isr() {
 void PartitionRole::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
   if (owner_.repairing()) return owner_.when_open([this, number, answer] { on_isr_answer(number, answer); });
   if (!leader_ || owner_.retiring()) return;
+  const size_t in_sync = leader_->isr().size();
   const auto effect = leader_->on_answer(number, answer, host_.lane.clock().now());
+  count_isr_change(host_, in_sync, leader_->isr().size());
   watches_.note_change();
   if (effect.again && host_.propose) host_.propose(owner_.identity().id, *effect.again);
   if (effect.high_watermark_rose) grown();
