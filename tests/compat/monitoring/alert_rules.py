@@ -25,12 +25,15 @@ def add_tls_listener(broker, identity):
     broker.properties |= {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL", **identity.key_store()}
 
 
-def promtool(*arguments, check=True):
+def prometheus_program(name):
     """Debian's package is only unpacked, because installing it may start a server."""
     def unpack(folder):
         run(["apt-get", "download", "prometheus"], cwd=folder, within=600, check=True)
         (package,) = folder.glob("*.deb")
         run(["dpkg-deb", "--extract", package, folder], within=600, check=True)
         package.unlink()
-    program = shutil.which("promtool") or install_once("promtool", [], unpack) / "usr/bin/promtool"
-    return run([program, *arguments], check=check)
+    return shutil.which(name) or install_once("promtool", [], unpack) / "usr/bin" / name
+
+
+def promtool(*arguments, check=True):
+    return run([prometheus_program("promtool"), *arguments], check=check)
