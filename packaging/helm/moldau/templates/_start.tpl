@@ -1,5 +1,8 @@
 {{/* The container's command, for bash. It adds the keys that differ between pods, and those that come from Secrets. */}}
 {{- define "moldau.start" -}}
+for name in KAFKA_{NODE_ID,PROCESS_ROLES,LISTENERS,ADVERTISED_LISTENERS}; do
+  [ -z "${!name:-}" ] || echo "moldau chart: ignoring $name from extraEnvFrom: the chart sets it for each pod." >&2
+done
 export KAFKA_NODE_ID="${HOSTNAME##*-}" KAFKA_PROCESS_ROLES=broker
 host="$HOSTNAME.{{ include "moldau.domain" . }}"
 {{- if include "moldau.secured" . }}
