@@ -24,9 +24,9 @@ extraSecrets: []
 # Turning either on or off needs a restart of all pods at once.
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. The certificate needs the usages serverAuth and clientAuth, the name
-  # *.NAME-nodes.NAMESPACE.svc.cluster.local, and the bootstrap service's name. Pods read tls.crt and tls.key when they start.
+  # *.NAME-nodes.NAMESPACE.svc.cluster.local, and the bootstrap service's name. Pods reload the files when they change.
   secretName: ""
-  # An entry of that Secret with both the private key and the certificate. It replaces tls.crt and tls.key, and is reloaded when it changes.
+  # An entry of that Secret with both the private key and the certificate. It replaces tls.crt and tls.key.
   combinedKey: ""
   # Client certificates on CLIENT: none, requested or required. The other listeners always require one.
   clientAuth: none

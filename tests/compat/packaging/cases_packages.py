@@ -8,8 +8,8 @@ import re
 import shutil
 import tarfile
 import time
-import unittest
 
+from compat.packaging.chart import CHART, helm, render_chart, start_pods
 from compat.packaging.logins import PASSWORD, is_served
 from harness import ROOT, sasl
 from harness.broker import READY
@@ -21,9 +21,7 @@ from harness.network import Network
 from harness.processes import run
 from harness.waiting import wait_until
 from system.machines import container, debian_machine, package
-from user_cache import install_once
 
-CHART = ROOT / "packaging/helm/moldau"
 TARBALL = f"*-{platform.machine()}.tar.gz"
 WITHIN = 900  # the first case also builds the packages and the Debian root
 
@@ -239,16 +237,6 @@ def package_compose_file_forms_a_cluster(context):
         check_cluster(machines, None, lambda machine: [services[machine.node]["healthcheck"]["test"][1:]])
 
 
-def helm(*arguments, check=True):
-    program = shutil.which("helm")
-    if not program:
-        if not shutil.which("micromamba"):
-            raise unittest.SkipTest("needs helm, or micromamba to install it; Debian 12 has neither")
-        program = install_once("helm", [], lambda folder: run(
-            ["micromamba", "create", "-y", "-p", folder / "env", "-c", "conda-forge", "kubernetes-helm"], within=900, check=True)) / "env/bin/helm"
-    return run([program, *arguments], check=check)
-
-
 @network_case(WITHIN)
 def package_helm_chart_forms_a_cluster(context):
     """Three pods of both roles and one that is only a broker."""
@@ -279,37 +267,6 @@ def package_helm_chart_forms_a_cluster(context):
             machine.run(*spec["lifecycle"]["preStop"]["exec"]["command"])
             assert time.monotonic() - began < 100
         assert all(any(machine.path(mounts["data"]).rglob("meta.properties")) for machine in machines)
-
-
-def render_chart(folder, values, check=True):
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / "values.json").write_text(json.dumps(values))
-    return helm("template", "moldau", CHART, "--namespace", "space", "--values", folder / "values.json", check=check)
-
-
-def start_pods(folder, network, values, secrets):
-    """Gives each pod its volumes and variables, as a kubelet would. Pod n runs on worker-n in zone-n."""
-    objects = {item["kind"]: item for item in yaml_documents(render_chart(folder, values).stdout)}
-    stateful_set = objects["StatefulSet"]["spec"]
-    pod = stateful_set["template"]["spec"]
-    (spec,) = pod["containers"]
-    mounts = {mount["name"]: mount["mountPath"] for mount in spec["volumeMounts"]}
-    secrets = secrets | {"moldau": objects.get("Secret", {}).get("stringData")}
-    machines = [container(folder / str(n), network, n + 1, f"moldau-{n}") for n in range(stateful_set["replicas"])]
-    for n, machine in enumerate(machines):
-        machine.know_hosts({f"{other.hostname}.moldau-nodes.space.svc.cluster.local": network.address(other.node) for other in machines})
-        for volume in pod["volumes"]:
-            files = secrets[volume["secret"]["secretName"]] if "secret" in volume else objects["ConfigMap"]["data"]
-            machine.path(mounts[volume["name"]]).mkdir(parents=True, exist_ok=True)
-            for name, text in files.items():
-                path = f"{mounts[volume['name']]}/{name}"
-                machine.write(path, text, (volume.get("secret") or volume["configMap"])["defaultMode"])
-                shutil.chown(machine.path(path), group=pod["securityContext"]["fsGroup"])
-        fields = {"spec.nodeName": f"worker-{n}", "metadata.labels['topology.kubernetes.io/zone']": f"zone-{n}"}
-        machine.environment |= {item["name"]: item.get("value") or fields[item["valueFrom"]["fieldRef"]["fieldPath"]] for item in spec["env"]}
-    for node in [machine.start(*spec["command"]) for machine in machines]:
-        node.wait_for_line(READY, 180)
-    return machines
 
 
 @case(full=True, within=WITHIN)

@@ -6,25 +6,16 @@ import json
 import pathlib
 import shutil
 import time
-import unittest
 import urllib.parse
 from xml.etree import ElementTree
 
 from harness.certificates import Authority
-from harness.processes import Process, free_port, run
+from harness.conda import installed
+from harness.processes import Process, free_port
 from harness.waiting import wait_until
-from user_cache import install_once
 
 HOST, BUCKET, REGION = "127.0.0.1", "bucket", "us-east-1"
 ACCESS_KEY, SECRET_KEY = "test-access-key", "test/secret+key"
-
-
-def installed(program, package):
-    def install(folder):
-        if not shutil.which("micromamba"):
-            raise unittest.SkipTest(f"needs micromamba to install {package}, which Debian 12 lacks")
-        run(["micromamba", "create", "-y", "-p", folder / "env", "--override-channels", "-c", "conda-forge", package], within=900, check=True)
-    return install_once(program, [package], install) / "env/bin" / program
 
 
 class S3Server:

@@ -22,10 +22,26 @@ source /etc/kafka/docker/run
 set_default broker.rack "$RACK"
 {{- end }}
 {{- if and (.Values.tls).secretName (not (.Values.tls).combinedKey) }}
-read_secret /etc/moldau/tls/tls.key tls.secretName
-set_default ssl.keystore.key "$secret"
-read_secret /etc/moldau/tls/tls.crt tls.secretName
-set_default ssl.keystore.certificate.chain "$secret"
+# The node reloads a key store only from one file, so keep a joined copy of the key and the certificate.
+store=/etc/moldau/keystore/node.pem
+update_key_store() (
+  read_secret /etc/moldau/tls/tls.key tls.secretName
+  pem=$secret
+  read_secret /etc/moldau/tls/tls.crt tls.secretName
+  pem+=$'\n'$secret
+  [[ -f $store && $(<"$store") == "$pem" ]] || { umask 077 && echo "$pem" >"$store.new" && mv "$store.new" "$store"; }
+)
+if is_set ssl.keystore.key || is_set ssl.keystore.certificate.chain; then
+  read_secret /etc/moldau/tls/tls.key tls.secretName
+  set_default ssl.keystore.key "$secret"
+  read_secret /etc/moldau/tls/tls.crt tls.secretName
+  set_default ssl.keystore.certificate.chain "$secret"
+else
+  update_key_store
+  set_default ssl.keystore.location "$store"
+  node_pid=$BASHPID  # Kubernetes would collapse two dollar signs into one
+  while sleep 5 && [ -d "/proc/$node_pid" ]; do update_key_store || true; done &
+fi
 {{- end }}
 {{- if (.Values.sasl).secretName }}
 require_file /etc/moldau/sasl/node sasl.secretName

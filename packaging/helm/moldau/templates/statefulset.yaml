@@ -1,5 +1,7 @@
 {{- $wait := ternary (int .Values.safeToStopWaitSeconds) 0 (ge (int .Values.controllers) 3) -}}
 {{- $secrets := include "moldau.secrets" . | fromYaml -}}
+{{- $joinsKeyStore := and (.Values.tls).secretName (not (.Values.tls).combinedKey) }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -109,11 +111,17 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
             - {name: config, mountPath: /mnt/shared/config, readOnly: true}
+            {{- if $joinsKeyStore }}
+            - {name: keystore, mountPath: /etc/moldau/keystore}
+            {{- end }}
             {{- range $index, $path := keys $secrets | sortAlpha }}
             - {name: secret-{{ $index }}, mountPath: {{ quote $path }}, readOnly: true}
             {{- end }}
       # Mode 288 is 0440: the node reads the files through fsGroup.
       volumes:
+        {{- if $joinsKeyStore }}
+        - {name: keystore, emptyDir: {medium: Memory, sizeLimit: 4Mi}}
+        {{- end }}
         - name: config
           {{- if include "moldau.configIsSecret" . }}
           secret: {secretName: {{ include "moldau.name" . }}, defaultMode: 288}
