@@ -3,10 +3,16 @@ image: moldau:latest
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Pods. Move a broker's replicas away before you lower this.
+# Brokers. Move a broker's replicas away before you lower this.
 replicas: 3
 # The first so many pods are controllers too. This cannot change after the installation. For a single pod, set both to 1.
 controllers: 3
+separateControllers:
+  # Runs the controllers in pods of their own, with node ids from 1000. This cannot change after the installation.
+  enabled: false
+  # storage.className, resources, nodeSelector, tolerations and affinity can be set here too. They default to those of the brokers.
+  storage:
+    size: 10Gi
 
 # Keys of server.properties. They override the chart's defaults: a replication factor of 3 and
 # min.insync.replicas=2, or less in a smaller cluster.
@@ -55,7 +61,7 @@ resources:
 
 clusterDomain: cluster.local
 # Before a pod stops, it waits this long for /safe-to-stop to say yes, and then stops anyway. 0: it does not wait. Neither does
-# it with fewer than three controllers, where no controller can be spared.
+# it if no pod can be spared: with fewer than three controllers among the pods, or as the only broker.
 safeToStopWaitSeconds: 120
 # The time to shut down after that.
 terminationGracePeriodSeconds: 180

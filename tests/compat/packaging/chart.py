@@ -63,6 +63,6 @@ def start_pods(folder, network, values, secrets):
                   "status.hostIP": network.address(machine.node)}
         machine.environment |= {item["name"]: item.get("value") or fields[item["valueFrom"]["fieldRef"]["fieldPath"]]
                                 for item in pod["containers"][0]["env"]}
-    for node in [machine.start(*command_of(pods[machine.hostname])) for machine in machines]:
-        node.wait_for_line(READY, 180)
+    for name, node in {machine.hostname: machine.start(*command_of(pods[machine.hostname])) for machine in machines}.items():
+        node.wait_for_line(" is ready" if "controller" in name else READY, 180)
     return machines

@@ -10,8 +10,30 @@
 {{ include "moldau.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{/* The StatefulSets, as YAML: each one's pod settings, by the suffix of its name. */}}
+{{- define "moldau.pools" -}}
+{{- $brokers := pick .Values "replicas" "storage" "resources" "nodeSelector" "tolerations" "affinity" }}
+"": {{ toJson $brokers }}
+{{- if (.Values.separateControllers).enabled }}
+{{- $own := deepCopy .Values.separateControllers }}
+{{- $_ := set $own "replicas" .Values.controllers }}
+{{- $_ = set $own "storage" (merge ($own.storage | default dict) .Values.storage) }}
+{{- range $key, $value := $brokers }}
+{{- if not (hasKey $own $key) }}{{ $_ = set $own $key $value }}{{ end }}
+{{- end }}
+"-controller": {{ toJson $own }}
+{{- end }}
+{{- end }}
+
+{{/* Selects brokers and controllers. Pods of an older chart lack part-of, and must keep their DNS names during an upgrade. */}}
+{{- define "moldau.allNodesSelector" -}}
+app.kubernetes.io/{{ if (.Values.separateControllers).enabled }}part-of{{ else }}name{{ end }}: moldau
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Selects the brokers, or the pool that `.suffix` names. */}}
 {{- define "moldau.selector" -}}
-app.kubernetes.io/name: moldau
+app.kubernetes.io/name: moldau{{ .suffix | default "" }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
@@ -98,12 +120,18 @@ listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},
 {{/* The part of server.properties that all pods share. It has no cluster id: the nodes agree on one. */}}
 {{- define "moldau.properties" -}}
 {{- $controllers := int .Values.controllers }}
-{{- if or (lt $controllers 1) (gt $controllers (int .Values.replicas)) }}
+{{- $separate := not (empty (.Values.separateControllers).enabled) }}
+{{- if $separate }}
+{{- if or (lt $controllers 1) (lt (int .Values.replicas) 1) (gt (int .Values.replicas) 1000) }}
+{{- fail "separateControllers needs at least 1 controller, and 1 to 1000 replicas" }}
+{{- end }}
+{{- else if or (lt $controllers 1) (gt $controllers (int .Values.replicas)) }}
 {{- fail "controllers must be at least 1 and at most replicas. For a single pod, use --set replicas=1,controllers=1" }}
 {{- end }}
 {{- $voters := list }}
 {{- range until $controllers }}
-{{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . (include "moldau.name" $) . (include "moldau.domain" $)) }}
+{{- $voters = append $voters (printf "%d@%s%s-%d.%s:9093" (add . (ternary 1000 0 $separate))
+    (include "moldau.name" $) (ternary "-controller" "" $separate) . (include "moldau.domain" $)) }}
 {{- end }}
 {{- $factor := min 3 .Values.replicas }}
 {{- $keys := dict

@@ -5,16 +5,22 @@ for name in KAFKA_{NODE_ID,PROCESS_ROLES,LISTENERS,ADVERTISED_LISTENERS}; do
 done
 export KAFKA_NODE_ID="${HOSTNAME##*-}" KAFKA_PROCESS_ROLES=broker
 host="$HOSTNAME.{{ include "moldau.domain" . }}"
-{{- if include "moldau.secured" . }}
+{{- if .suffix }}
+KAFKA_NODE_ID=$((1000 + KAFKA_NODE_ID)) KAFKA_PROCESS_ROLES=controller
+export KAFKA_LISTENERS=CONTROLLER://:9093
+unset KAFKA_ADVERTISED_LISTENERS
+{{- else if include "moldau.secured" . }}
 export KAFKA_LISTENERS=CLIENT://:9092,INTERNAL://:9094 KAFKA_ADVERTISED_LISTENERS="CLIENT://$host:9092,INTERNAL://$host:9094"
 {{- else }}
 export KAFKA_LISTENERS=PLAINTEXT://:9092 KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://$host:9092"
 {{- end }}
+{{- if not (.Values.separateControllers).enabled }}
 if [ "$KAFKA_NODE_ID" -lt {{ int .Values.controllers }} ]; then
   KAFKA_PROCESS_ROLES+=,controller KAFKA_LISTENERS+=,CONTROLLER://:9093
 fi
+{{- end }}
 source /etc/kafka/docker/run
-{{- if (.Values.rack).enabled }}
+{{- if and (.Values.rack).enabled (not .suffix) }}
 {{- range $machine, $rack := (.Values.rack).byNode }}
 [ "$NODE_NAME" != {{ include "moldau.shellWord" $machine }} ] || RACK={{ include "moldau.shellWord" $rack }}
 {{- end }}

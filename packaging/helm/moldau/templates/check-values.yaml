@@ -11,3 +11,7 @@
     {{- end }}
   {{- end }}
 {{- end }}
+
+{{- if and (.Values.separateControllers).enabled (gt (len (include "moldau.name" .)) 41) }}
+  {{- fail (printf "With separateControllers, %s may have at most 41 characters. Shorten the release's name." (include "moldau.name" .)) }}
+{{- end }}

@@ -7,7 +7,7 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "moldau.selector" . | nindent 4 }}
+  selector: {{- include "moldau.allNodesSelector" . | nindent 4 }}
   ports:
     - {name: kafka, port: 9092}
     - {name: controller, port: 9093}

@@ -1,21 +1,28 @@
-{{- $wait := ternary (int .Values.safeToStopWaitSeconds) 0 (ge (int .Values.controllers) 3) -}}
+{{- range $suffix, $pool := include "moldau.pools" . | fromYaml }}
+{{- with dict "Values" $.Values "Release" $.Release "suffix" $suffix }}
+{{- $onlyBrokers := and (not (empty (.Values.separateControllers).enabled)) (not $suffix) }}
+{{- $canSpare := ternary (ge (int .Values.replicas) 2) (ge (int .Values.controllers) 3) $onlyBrokers }}
+{{- $wait := ternary (int .Values.safeToStopWaitSeconds) 0 $canSpare -}}
 {{- $secrets := include "moldau.secrets" . | fromYaml -}}
 {{- $joinsKeyStore := and (.Values.tls).secretName (not (.Values.tls).combinedKey) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "moldau.name" . }}
+  name: {{ include "moldau.name" . }}{{ $suffix }}
   labels: {{- include "moldau.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "moldau.name" . }}-nodes
-  replicas: {{ .Values.replicas }}
+  replicas: {{ $pool.replicas }}
   podManagementPolicy: Parallel  # no pod is ready before a majority of the controllers runs
   selector:
     matchLabels: {{- include "moldau.selector" . | nindent 6 }}
   template:
     metadata:
       labels: {{- include "moldau.labels" . | nindent 8 }}
+        {{- if (.Values.separateControllers).enabled }}
+        app.kubernetes.io/part-of: moldau
+        {{- end }}
       annotations:
         checksum/config: {{ include "moldau.properties" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
@@ -26,10 +33,10 @@ spec:
       enableServiceLinks: false  # a service named kafka would add KAFKA_* variables
       terminationGracePeriodSeconds: {{ add $wait .Values.terminationGracePeriodSeconds }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      {{- if .Values.affinity }}
-      affinity: {{ toJson .Values.affinity }}
+      nodeSelector: {{ toJson $pool.nodeSelector }}
+      tolerations: {{ toJson $pool.tolerations }}
+      {{- if $pool.affinity }}
+      affinity: {{ toJson $pool.affinity }}
       {{- else }}
       affinity:
         podAntiAffinity:
@@ -103,7 +110,7 @@ spec:
                   - -c
                   - timeout {{ $wait }} sh -c 'until wget -q -O /dev/null http://127.0.0.1:9404/safe-to-stop; do sleep 1; done' || true
           {{- end }}
-          resources: {{ toJson .Values.resources }}
+          resources: {{ toJson $pool.resources }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -137,9 +144,11 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
+        {{- with $pool.storage.className }}
         storageClassName: {{ . | quote }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ $pool.storage.size }}
+{{- end }}
+{{- end }}
