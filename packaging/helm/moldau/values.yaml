@@ -42,6 +42,18 @@ sasl:
   secretName: ""
   mechanisms: [PLAIN, SCRAM-SHA-512]  # of CLIENT; OAUTHBEARER takes its keys from `config`
 
+# Listeners for clients outside Kubernetes, with the TLS and SASL settings of CLIENT. Each has a bootstrap service and one service
+# for each broker. In `host` and `annotations`, {id} is the broker's id, or "bootstrap".
+externalListeners: []
+#  - name: outside
+#    port: 9095
+#    type: LoadBalancer            # or NodePort; or ClusterIP behind your own proxy
+#    host: kafka-{id}.example.com  # with NodePort, the default is the address of the pod's machine
+#    advertisedPort: 443           # the default is `port`, or the broker's node port
+#    nodePort: 30090               # only with NodePort: the bootstrap port. Broker N gets nodePort + 1 + N.
+#    annotations: {}
+#    loadBalancerSourceRanges: []
+
 rack:
   # Spreads the pods over topologyKey, sets broker.rack, and lets consumers fetch from their own rack.
   enabled: false

@@ -92,7 +92,10 @@ listener.name.client.sasl.enabled.mechanisms: {{ toJson (.Values.sasl).mechanism
 {{- if include "moldau.secured" . }}
 inter.broker.listener.name: INTERNAL
 listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},CONTROLLER:{{ $protocol }}
+{{- else if .Values.externalListeners }}
+listener.security.protocol.map: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 {{- end }}
+{{- range .Values.externalListeners }},{{ upper .name }}:{{ $protocol }}{{ end }}
 {{- end }}
 
 {{/* Takes a list of a key and its value, and writes the value in the syntax of a properties file. */}}
@@ -151,6 +154,16 @@ listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},
 {{- end }}
 {{- range $key, $value := .Values.config }}
 {{- $_ := set $keys $key $value }}
+{{- end }}
+{{- range $listener := .Values.externalListeners }}
+{{- if not (regexMatch (printf `\b%s:` (upper .name)) (get $keys "listener.security.protocol.map" | toString | upper)) }}
+{{- fail (printf "Add the external listener %s to listener.security.protocol.map in config." (upper .name)) }}
+{{- end }}
+{{- /* It inherits the keys of CLIENT, so that it is not less strict by accident. */}}
+{{- range $key := keys $keys }}
+{{- $own := replace "listener.name.client." (printf "listener.name.%s." $listener.name) $key }}
+{{- if not (hasKey $keys $own) }}{{ $_ := set $keys $own (get $keys $key) }}{{ end }}
+{{- end }}
 {{- end }}
 {{- range $key, $value := $keys }}
 {{- if not (kindIs "invalid" $value) }}

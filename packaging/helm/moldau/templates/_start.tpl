@@ -19,6 +19,18 @@ if [ "$KAFKA_NODE_ID" -lt {{ int .Values.controllers }} ]; then
   KAFKA_PROCESS_ROLES+=,controller KAFKA_LISTENERS+=,CONTROLLER://:9093
 fi
 {{- end }}
+{{- $clientListeners := list "CLIENT" }}
+{{- range ternary .Values.externalListeners list (not .suffix) }}
+{{- $clientListeners = append $clientListeners (upper .name) }}
+{{- if .host }}
+host="{{ replace "{id}" "${KAFKA_NODE_ID}" .host }}"
+{{- else }}
+host=$HOST_IP
+[[ $host != *:* ]] || host="[$host]"
+{{- end }}
+port={{ if and .nodePort (not .advertisedPort) }}$(({{ int .nodePort }} + 1 + KAFKA_NODE_ID)){{ else }}{{ int (.advertisedPort | default .port) }}{{ end }}
+KAFKA_LISTENERS+=,{{ upper .name }}://:{{ int .port }} KAFKA_ADVERTISED_LISTENERS+=",{{ upper .name }}://$host:$port"
+{{- end }}
 source /etc/kafka/docker/run
 {{- if and (.Values.rack).enabled (not .suffix) }}
 {{- range $machine, $rack := (.Values.rack).byNode }}
@@ -63,11 +75,13 @@ for path in /etc/moldau/sasl/*; do
 done
 set_default_jaas INTERNAL PLAIN "$login"
 set_default_jaas CONTROLLER PLAIN "$login"
-{{- range (.Values.sasl).mechanisms }}
+{{- range $listener := $clientListeners }}
+{{- range ($.Values.sasl).mechanisms }}
 {{- if eq . "PLAIN" }}
-set_default_jaas CLIENT PLAIN "$users"
+set_default_jaas {{ $listener }} PLAIN "$users"
 {{- else if hasPrefix "SCRAM-" . }}
-set_default_jaas CLIENT {{ . }} ""
+set_default_jaas {{ $listener }} {{ . }} ""
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -15,3 +15,19 @@
 {{- if and (.Values.separateControllers).enabled (gt (len (include "moldau.name" .)) 41) }}
   {{- fail (printf "With separateControllers, %s may have at most 41 characters. Shorten the release's name." (include "moldau.name" .)) }}
 {{- end }}
+
+{{- $names := list "client" "internal" "controller" "plaintext" "kafka" "admin" }}
+{{- $ports := list 9092 9093 9094 9404 }}
+{{- range .Values.externalListeners }}
+  {{- if or (has .name $names) (has (int .port) $ports) }}
+    {{- fail (printf "The external listener %s needs a name and a port of its own. These are taken: %v %v" .name $names $ports) }}
+  {{- end }}
+  {{- $names = append $names .name }}
+  {{- $ports = append $ports (int .port) }}
+  {{- if ne (eq .type "NodePort") (hasKey . "nodePort") }}
+    {{- fail (printf "The external listener %s must have both type NodePort and nodePort, or neither." .name) }}
+  {{- end }}
+  {{- if and (or (not .nodePort) .advertisedPort) (or (not .host) (and (gt (int $.Values.replicas) 1) (not (contains "{id}" (toString .host))))) }}
+    {{- fail (printf "The external listener %s needs a host for each broker, such as kafka-{id}.example.com." .name) }}
+  {{- end }}
+{{- end }}

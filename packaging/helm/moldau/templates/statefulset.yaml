@@ -73,6 +73,9 @@ spec:
               {{- include "moldau.start" . | nindent 14 }}
           env:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- if .Values.externalListeners }}
+            - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+            {{- end }}
             {{- if (.Values.rack).enabled }}
             - {name: RACK, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ (.Values.rack).topologyKey }}']"}}}
             {{- end }}
@@ -87,6 +90,9 @@ spec:
             - {name: internal, containerPort: 9094}
             {{- end }}
             - {name: admin, containerPort: 9404}
+            {{- range ternary .Values.externalListeners list (not $suffix) }}
+            - {name: {{ quote .name }}, containerPort: {{ int .port }}}
+            {{- end }}
           startupProbe:
             httpGet: {path: /live, port: admin}
             periodSeconds: 2
