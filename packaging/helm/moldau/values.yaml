@@ -71,12 +71,23 @@ resources:
     cpu: 250m
     memory: 256Mi
 
+serviceAccount:
+  create: false
+  name: ""  # the default is the StatefulSet's name with `create`, and otherwise the namespace's default account
+  annotations: {}  # such as the role for tiered storage
+
+podMonitor:
+  enabled: false  # needs the Prometheus Operator
+  labels: {}  # those that your Prometheus selects
+  interval: ""  # the default of your Prometheus
+
 clusterDomain: cluster.local
 # Before a pod stops, it waits this long for /safe-to-stop to say yes, and then stops anyway. 0: it does not wait. Neither does
 # it if no pod can be spared: with fewer than three controllers among the pods, or as the only broker.
 safeToStopWaitSeconds: 120
 # The time to shut down after that.
 terminationGracePeriodSeconds: 180
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

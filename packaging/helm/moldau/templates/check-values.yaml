@@ -31,3 +31,9 @@
     {{- fail (printf "The external listener %s needs a host for each broker, such as kafka-{id}.example.com." .name) }}
   {{- end }}
 {{- end }}
+
+{{- range $label, $_ := merge (include "moldau.labels" . | fromYaml) (include "moldau.allNodesSelector" . | fromYaml) }}
+  {{- if hasKey ($.Values.podLabels | default dict) $label }}
+    {{- fail (printf "Remove %s from podLabels: the chart sets it." $label) }}
+  {{- end }}
+{{- end }}

@@ -23,12 +23,20 @@ spec:
         {{- if (.Values.separateControllers).enabled }}
         app.kubernetes.io/part-of: moldau
         {{- end }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       annotations:
         checksum/config: {{ include "moldau.properties" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
+      {{- if or (.Values.serviceAccount).create (.Values.serviceAccount).name }}
+      serviceAccountName: {{ .Values.serviceAccount.name | default (include "moldau.name" .) | quote }}
+      {{- else }}
+      serviceAccountName: default  # if the field were only removed, Kubernetes would keep the former account
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false  # a service named kafka would add KAFKA_* variables
       terminationGracePeriodSeconds: {{ add $wait .Values.terminationGracePeriodSeconds }}
