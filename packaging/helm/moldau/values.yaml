@@ -19,6 +19,8 @@ separateControllers:
 # A list is joined, and a block keeps its line breaks. Backslashes are escapes, as in a properties file.
 # If a key holds a password, a private key or a JAAS entry, the file is stored in a Secret instead of a ConfigMap.
 config: {}
+# min.insync.replicas in `config` counts only at the first start. To change it later, run `moldau config alter` and repeat the value here.
+appliedMinInsyncReplicas: 0
 
 # The container's `env` and `envFrom`. KAFKA_* variables override `config`.
 extraEnv: []
@@ -27,7 +29,7 @@ extraEnvFrom: []
 extraSecrets: []
 
 # `tls` and `sasl` secure all Kafka listeners: CLIENT (9092), CONTROLLER (9093) and INTERNAL (9094).
-# Turning either on or off needs a restart of all pods at once.
+# Turning either on or off is refused until you delete the StatefulSets, because all pods must restart at once.
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. The certificate needs the usages serverAuth and clientAuth, the name
   # *.NAME-nodes.NAMESPACE.svc.cluster.local, and the bootstrap service's name. Pods reload the files when they change.
