@@ -13,7 +13,8 @@ enum DamageRowKind : int64_t {
   kDoubtRow = 3,
   kDirtyRow = 4,
   kPresumedRow = 5,
-  kHiddenEpochsRow = 6
+  kHiddenEpochsRow = 6,
+  kFirstSnapshotRow = 7
 };
 
 }  // namespace
@@ -34,7 +35,7 @@ bool LogDamage::contains(Offset offset) const {
 }
 
 bool LogDamage::can_resolve_doubt() const {
-  return doubt_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
+  return doubt_ && !lacks_first_snapshot_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
            return range.segment >= doubt_->from && range.segment < doubt_->end;
          });
 }
@@ -83,6 +84,13 @@ void LogDamage::add_doubt(StateDoubt doubt) {
 void LogDamage::clear_doubt() {
   if (!doubt_) return;
   doubt_.reset();
+  lacks_first_snapshot_ = false;
+  changed();
+}
+
+void LogDamage::set_lacks_first_snapshot(bool lacks) {
+  if (lacks_first_snapshot_ == lacks) return;
+  lacks_first_snapshot_ = lacks;
   changed();
 }
 
@@ -127,6 +135,7 @@ std::vector<DamageRow> LogDamage::rows() const {
   if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
   for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
+  if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
   return rows;
 }
 
@@ -141,6 +150,7 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
     if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
+    if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

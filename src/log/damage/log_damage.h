@@ -77,6 +77,9 @@ class LogDamage {
   void add_doubt(StateDoubt doubt);
   void clear_doubt();
   bool can_resolve_doubt() const;
+  // The doubt lasts until the remote tier has supplied the producer state at the first local segment.
+  bool lacks_first_snapshot() const { return lacks_first_snapshot_; }
+  void set_lacks_first_snapshot(bool lacks);
   bool hides_nothing(const DamagedRange& range) const {
     return range.first == range.end || range.end <= log_start_;
   }
@@ -101,6 +104,7 @@ class LogDamage {
   std::optional<StateDoubt> doubt_;
   Offset log_start_{0};
   Offset presumed_end_{0};
+  bool lacks_first_snapshot_ = false;
   std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;

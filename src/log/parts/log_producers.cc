@@ -82,6 +82,12 @@ io::IoStatus recall_batches(LogParts& log, Offset before, WallMs now_ms) {
 io::IoStatus reload_producers(LogParts& log, Offset up_to, WallMs now_ms) {
   TRY_ASSIGN(const auto snapshot, log.producers.restore(up_to, now_ms));
   const Offset from = snapshot.value_or(log.segments.front().base);
+  // A transaction may have begun in the remote part. While the log loads, only the manifest has its start offset.
+  if (!snapshot && log.options.may_be_remote() &&
+      std::max(log.segments.log_start(), log.manifest->log_start()) < from) {
+    log.damage.add_doubt({from, kBeyondAnyOffset, Offset(0)});
+    log.damage.set_lacks_first_snapshot(true);
+  }
   TRY(recall_batches(log, from, now_ms));
   for (size_t i = log.segments.floor(from); i < log.segments.count() && log.segments[i].base < up_to; ++i) {
     if (log.segments.end_of(i) <= from) continue;

@@ -27,6 +27,7 @@ class LogRepair {
 
   Status replace(Offset first, Offset end, Bytes batches);
   Status skip(Offset first, Offset end);
+  Status restore_first_snapshot(Offset base, std::string_view snapshot);
   Status finish();
 
  private:
@@ -412,6 +413,14 @@ io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
   return {};
 }
 
+Status LogRepair::restore_first_snapshot(Offset base, std::string_view snapshot) {
+  if (!damage_.lacks_first_snapshot() || log_.segments.front().base != base) return {};
+  TRY(prepare());
+  TRY(checked(log_.producers.write_snapshot(base, snapshot)));
+  damage_.set_lacks_first_snapshot(false);
+  return finish();
+}
+
 Status LogRepair::finish() {
   for (;;) {
     TRY(prepare());
@@ -446,6 +455,10 @@ Status replace_damaged(Log& log, Offset first, Offset end, Bytes batches, WallMs
 
 Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms) {
   return LogRepair(log.parts(), now_ms).skip(first, end);
+}
+
+Status restore_first_snapshot(Log& log, Offset base, std::string_view snapshot, WallMs now_ms) {
+  return LogRepair(log.parts(), now_ms).restore_first_snapshot(base, snapshot);
 }
 
 Status repair_locally(Log& log, WallMs now_ms) {

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "log/repair/log_repair.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
 #include "log/testdata/log_fixture.h"
@@ -226,6 +227,31 @@ TEST_F(TieredLogTest, AnExportRebuildsADamagedSnapshot) {
   EXPECT_EQ(exported->epochs.earliest()->start, Offset(0));
   EXPECT_EQ(exported->epochs.latest()->start, third - 2);
   EXPECT_EQ(exported->segment.newest_ms, 1001);
+}
+
+TEST_F(TieredLogTest, ALostSnapshotDoesNotHideTheAbortOfRemoteRecords) {
+  const LeaderEpoch epoch(70);
+  ASSERT_TRUE(append({.producer_id = 4, .producer_epoch = 0, .sequence = 0, .transactional = true},
+                     {.leader_epoch = epoch}));
+  ASSERT_TRUE(log->roll(now));
+  const Offset base = log->active_base();
+  ASSERT_TRUE(append_bytes(make_marker({.producer_id = 4, .commit = false}),
+                           {.origin = AppendOrigin::kCoordinator, .leader_epoch = epoch}));
+  ASSERT_TRUE(flush());
+  options.local_retention_bytes = 1;
+  log->update_options(options);
+  ASSERT_TRUE(*retain_once(log->log_end(), {.end = base}));
+  ASSERT_EQ(log->local_start(), base);
+  const std::string path = file(offset_file_name(base, kSnapshotSuffix)), intact = *disk->read_whole(path);
+  disk->flip_bit(path, 12);
+  ASSERT_TRUE(open(base));
+  const ReadRequest aborts{
+      .offset = kTieredLogEnd, .upper_bound = base, .aborted_transactions = true, .only_aborted = true};
+  EXPECT_FALSE(read_now(*log, aborts));
+  EXPECT_FALSE(log->damage().needs_local_repair());
+  ASSERT_TRUE(detached([&](Log& repaired) { return restore_first_snapshot(repaired, base, intact, now); }));
+  EXPECT_FALSE(log->damage().any());
+  EXPECT_EQ(read_now(*log, aborts).value().aborted.at(0).first_offset, kTieredLogEnd);
 }
 
 }  // namespace

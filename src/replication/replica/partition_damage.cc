@@ -7,11 +7,14 @@
 #include <utility>
 
 #include "log/repair/log_repair.h"
+#include "log/state/producer_snapshot.h"
+#include "replication/replica/remote_replay.h"
 
 namespace moldau {
 namespace {
 
 constexpr Duration kPauseAfterRebuild = std::chrono::milliseconds(200);
+constexpr Duration kPauseAfterFailedDownload = std::chrono::seconds(1);
 constexpr Duration kPauseAfterFailedRebuild = std::chrono::seconds(10);
 
 // The first of the ordered ranges that has one of these offsets; null: none.
@@ -170,7 +173,8 @@ void PartitionDamage::skip(Offset first, Offset last, bool force, LogOwner::Done
 
 // Indexes and producer state, which need no other replica.
 void PartitionDamage::rebuild() {
-  if (rebuild_timer_ || !owner_.available() || !log().damage().needs_local_repair()) return;
+  if (rebuild_timer_ || !owner_.available()) return;
+  if (!log().damage().needs_local_repair()) return download_first_snapshot();
   const size_t segments = log().damage().bad_indexes().size();
   change_log(Change::kOther, repair_locally, [this, segments](const Status& status) {
     if (owner_.retiring()) return;
@@ -180,11 +184,51 @@ void PartitionDamage::rebuild() {
     } else {
       host_.logger.limited(io::Level::kWarn, "repair", status.error().message + "; will try again");
     }
-    rebuild_timer_ = host_.lane.after(status ? kPauseAfterRebuild : kPauseAfterFailedRebuild, [this] {
-      rebuild_timer_.cancel();
-      owner_.when_open([this] { rebuild(); });
-    });
+    rebuild_after(status ? kPauseAfterRebuild : kPauseAfterFailedRebuild);
   });
+}
+
+void PartitionDamage::rebuild_after(Duration pause) {
+  if (owner_.retiring()) return;
+  rebuild_timer_ = host_.lane.after(pause, [this] {
+    rebuild_timer_.cancel();
+    owner_.when_open([this] { rebuild(); });
+  });
+}
+
+void PartitionDamage::download_first_snapshot() {
+  if (!log().damage().lacks_first_snapshot() || downloads_snapshot_) return;
+  const Offset base = log().segments().front().base;
+  if (base <= log().log_start()) return on_first_snapshot(base, format_producer_snapshot({}));
+  if (!host_.remote_logs || owner_.lacks_history()) return rebuild_after(kPauseAfterFailedDownload);
+  downloads_snapshot_ = true;
+  const ports::RemoteRange below{owner_.identity().id, owner_.epoch_starts(), log().log_start(), base};
+  std::make_shared<RemoteReplay>(
+      host_, below, [watch = lifetime_.watch()] { return watch.alive(); },
+      lifetime_.guard(
+          [this, base](const Result<std::string>& snapshot) { on_first_snapshot(base, snapshot); }))
+      ->start();
+}
+
+// If the remote segments are damaged too, nothing will ever tell, and the later records must not wait for that.
+void PartitionDamage::on_first_snapshot(Offset base, const Result<std::string>& snapshot) {
+  downloads_snapshot_ = false;
+  const bool may_pass = !snapshot && snapshot.error().code != ErrorCode::kCorruptMessage;
+  if (!snapshot)
+    host_.logger.limited(
+        io::Level::kWarn, "repair",
+        fmt::format("{}: cannot download the producer state at offset {}: {}; {}", owner_.name(), base.value,
+                    snapshot.error().message,
+                    may_pass ? "will try again" : "transactions that were open there are forgotten"));
+  if (may_pass || !owner_.available()) return rebuild_after(kPauseAfterFailedDownload);
+  change_log(
+      Change::kOther,
+      [base, content = snapshot.value_or(format_producer_snapshot({}))](Log& log, WallMs now_ms) {
+        return restore_first_snapshot(log, base, content, now_ms);
+      },
+      [this](const Status& status) {
+        rebuild_after(status ? kPauseAfterRebuild : kPauseAfterFailedRebuild);
+      });
 }
 
 void PartitionDamage::change_log(Change cause, LogOwner::Operation operation, LogOwner::Done done) {

@@ -41,6 +41,9 @@ class PartitionDamage {
   void report_gone(const ports::Damage& range, Change cause);
   void report_state(const ports::Damage& range) const;
   void rebuild();
+  void rebuild_after(Duration pause);
+  void download_first_snapshot();
+  void on_first_snapshot(Offset base, const Result<std::string>& snapshot);
   Status check_skip(Offset first, Offset last, bool force) const;
   void change_log(Change cause, LogOwner::Operation operation, LogOwner::Done done);
   void release_log();
@@ -53,6 +56,8 @@ class PartitionDamage {
   PartitionFollower& follower_;
   std::vector<ports::Damage> ranges_;
   io::Timer rebuild_timer_;  // no rebuild starts while it is set
+  bool downloads_snapshot_ = false;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau
