@@ -67,6 +67,8 @@ Result<ExportedSegment> SegmentExport::run(WallMs now_ms) {
   if (done && out_.producer_snapshot.empty()) done = rebuild_snapshot(now_ms);
   view_.close_files();
   if (!done) return fail(ErrorCode::kKafkaStorageError, "cannot read the segment: " + done.error().message);
+  if (out_.producer_snapshot.empty())
+    return fail(ErrorCode::kCorruptMessage, "its producer snapshots are lost");
   return std::move(out_);
 }
 
@@ -108,6 +110,9 @@ io::IoStatus SegmentExport::rebuild_snapshot(WallMs now_ms) {
     --first;
     TRY_ASSIGN(earlier, read_snapshot(up_to_here_[first].base));
   }
+  const auto start = out_.epochs.earliest();
+  if (earlier.empty() && start && start->start < up_to_here_.front().base)
+    return {};  // the state begins in the remote part
   ProducerState producers;
   if (const auto entries = parse_producer_snapshot(as_bytes(earlier)))
     for (const SnapshotEntry& entry : *entries) producers.restore(entry.id, entry.state, now_ms);

@@ -252,6 +252,17 @@ TEST_F(TieredLogTest, ALostSnapshotDoesNotHideTheAbortOfRemoteRecords) {
   ASSERT_TRUE(detached([&](Log& repaired) { return restore_first_snapshot(repaired, base, intact, now); }));
   EXPECT_FALSE(log->damage().any());
   EXPECT_EQ(read_now(*log, aborts).value().aborted.at(0).first_offset, kTieredLogEnd);
+  EXPECT_EQ(log->producers().entries().size(), 1U) << "no sequences from the bucket";
+}
+
+TEST_F(TieredLogTest, AnExportDoesNotGuessTheStateOfTheRemotePart) {
+  drop_two_segments();
+  const ClosedSegment first = ClosedSegments::list(*log, third).at(0);
+  for (const Offset offset : {first.base, first.end})
+    disk->flip_bit(file(offset_file_name(offset, kSnapshotSuffix)), 12);
+  const auto exported = ClosedSegments::prepare_export(*log, first).run(now);
+  ASSERT_FALSE(exported);
+  EXPECT_EQ(exported.error().code, ErrorCode::kCorruptMessage);
 }
 
 }  // namespace

@@ -210,20 +210,20 @@ void PartitionDamage::download_first_snapshot() {
       ->start();
 }
 
-// If the remote segments are damaged too, nothing will ever tell, and the later records must not wait for that.
 void PartitionDamage::on_first_snapshot(Offset base, const Result<std::string>& snapshot) {
   downloads_snapshot_ = false;
-  const bool may_pass = !snapshot && snapshot.error().code != ErrorCode::kCorruptMessage;
   if (!snapshot)
     host_.logger.limited(
         io::Level::kWarn, "repair",
-        fmt::format("{}: cannot download the producer state at offset {}: {}; {}", owner_.name(), base.value,
-                    snapshot.error().message,
-                    may_pass ? "will try again" : "transactions that were open there are forgotten"));
-  if (may_pass || !owner_.available()) return rebuild_after(kPauseAfterFailedDownload);
+        fmt::format(
+            "{0}: read_committed consumers wait for the producer state at offset {1}: {2}. Repair the store. "
+            "To give the remote records up, run: moldau topic trim {3} --partition {4} --before {1}",
+            owner_.name(), base.value, snapshot.error().message, owner_.identity().topic,
+            owner_.identity().id.partition.value));
+  if (!snapshot || !owner_.available()) return rebuild_after(kPauseAfterFailedDownload);
   change_log(
       Change::kOther,
-      [base, content = snapshot.value_or(format_producer_snapshot({}))](Log& log, WallMs now_ms) {
+      [base, content = *snapshot](Log& log, WallMs now_ms) {
         return restore_first_snapshot(log, base, content, now_ms);
       },
       [this](const Status& status) {

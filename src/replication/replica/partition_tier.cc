@@ -104,9 +104,17 @@ void PartitionTier::check(const ClosedSegment& segment, const std::shared_ptr<Se
   if (work->done()) {
     if (!assign_leading_epochs(owner_, LeadingEpochs::kAll))
       return done(fail(ErrorCode::kReplicaNotAvailable, "the first leader epoch is not known yet"));
-    return owner_.call([files = ClosedSegments::prepare_export(log(), segment),
-                        now_ms]() mutable { return files.run(now_ms); },
-                       std::move(done));
+    return owner_.call(
+        [files = ClosedSegments::prepare_export(log(), segment), now_ms]() mutable {
+          return files.run(now_ms);
+        },
+        [this, done = std::move(done)](Result<ExportedSegment> exported) mutable {
+          if (!exported && exported.error().code == ErrorCode::kCorruptMessage) {
+            log().damage().add_doubt({log().segments().front().base, kBeyondAnyOffset, Offset(0)});
+            log().damage().set_lacks_first_snapshot(true);
+          }
+          done(std::move(exported));
+        });
   }
   owner_.run(
       [work] { work->run(kUploadCheckSliceBytes); },
