@@ -34,6 +34,16 @@ ReplayedMark last_replayed(const std::set<std::string>& names) {
   return last;
 }
 
+// Durably, because a truncation makes them wrong.
+io::IoStatus remove_replayed_marks(const LogFiles& files, const std::set<std::string>& names) {
+  for (const std::string& name : names) {
+    if (!parse_replayed_mark_name(name)) continue;
+    TRY(files.remove(name));
+    TRY(files.sync_names());
+  }
+  return {};
+}
+
 }  // namespace
 
 Status LogLoader::load(LogTruncator& truncator) {
@@ -92,17 +102,8 @@ io::IoStatus LogLoader::load_files() {
   TRY(how_.clean_shutdown ? load_clean() : recover());
   TRY(finish());
   TRY(listed_.relist(replayed_));
-  TRY(remove_replayed_marks());
+  TRY(remove_replayed_marks(log_.files, names_));
   return remove_names(older.names);
-}
-
-// Durably, because a truncation makes them wrong.
-io::IoStatus LogLoader::remove_replayed_marks() {
-  std::vector<std::string> marks;
-  for (const std::string& name : names_)
-    if (parse_replayed_mark_name(name)) marks.push_back(name);
-  TRY(remove_names(marks));
-  return marks.empty() ? io::IoStatus() : files_.sync_dir(how_.directory);
 }
 
 // Absent files are no reason to raise the log start offset: as a leader, this log would make the others delete their copies.

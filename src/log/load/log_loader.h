@@ -32,7 +32,6 @@ class LogLoader {
   io::IoStatus load_files();
   io::IoStatus make_directory();
   io::IoStatus list();
-  io::IoStatus remove_replayed_marks();
   io::IoStatus tidy();
   io::IoStatus remove_names(const std::vector<std::string>& names);
   io::IoStatus complete_swap(const std::vector<std::string>& swaps);
@@ -52,7 +51,6 @@ class LogLoader {
                                         const std::function<void(const ScannedBatch&)>& visit);
   JudgeRules recovery_rules(size_t index, LeaderEpoch epoch_before) const;
   bool exceeds_witnessed_epoch(const BatchFrame& frame) const;
-  bool witnesses_epoch_before(Offset end) const;
   bool ends_at_witness() const;
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);

@@ -9,6 +9,16 @@
 #include "log/walk/torn_write.h"
 
 namespace moldau {
+namespace {
+
+// Whether the witness tells the epoch of the record before `end`.
+bool witnesses_epoch_before(const LogExtent& witnessed, const LeaderEpochs& epochs, Offset end) {
+  return witnessed.epoch_start >= Offset(0) &&
+         epochs.epoch_for_offset(end - 1) >= LeaderEpoch(witnessed.last_epoch.value - 1);
+}
+
+}  // namespace
+
 bool LogLoader::report(int64_t bytes) {
   progress_.bytes_done += bytes;
   return !how_.progress || how_.progress(progress_);
@@ -377,16 +387,10 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
   }
   examiner.record(index, ranges);
   for (const DamagedRange& range : ranges)
-    if (range.end > judging.epochs_end && !witnesses_epoch_before(range.end))
+    if (range.end > judging.epochs_end &&
+        !(ends_at_witness() && witnesses_epoch_before(how_.witnessed, *log_.epochs, range.end)))
       log_.damage.add_hidden_epochs(range.end);
   return end;
-}
-
-// Whether the witness tells the epoch of the record before `end`.
-bool LogLoader::witnesses_epoch_before(Offset end) const {
-  const LogExtent& witnessed = how_.witnessed;
-  return ends_at_witness() && witnessed.epoch_start >= Offset(0) &&
-         log_.epochs->epoch_for_offset(end - 1) >= LeaderEpoch(witnessed.last_epoch.value - 1);
 }
 
 io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, LeaderEpoch epoch) {
