@@ -203,7 +203,7 @@ std::vector<audit::Event> describe_changes(const ChangeRule& rule, int16_t versi
       response ? protocol::to_json_value(response->info(), response->get(), version) : json::Value();
   const ChangeDetails details(rule, request.info(), asked);
   std::vector<audit::Event> events;
-  std::map<const void*, std::string> results;  // many items may share one large outcome
+  std::map<const json::Value* const*, std::string> results;  // many items may share one large outcome
   const auto add = [&](const json::Value& item, std::string_view list, ItemOutcomes::Parts parts) {
     std::string& result = results[parts.data()];
     if (result.empty()) result = result_of_outcome(parts);

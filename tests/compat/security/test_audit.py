@@ -110,12 +110,14 @@ def test_audit_covers_every_changing_route_of_the_console(context):
     with pytest.raises(ApiError):
         console.delete("/topics/1")
     console.log_in("admin", "secret")
-    questions = {"/session", "/acls/check", "/topics/1/records/read", "/topics/1/records/trim/preview", "/group/offsets/preview", "/reassignments/plan"}
+    questions = {"/session", "/acls/check", "/topics/1/records/read", "/topics/1/records/trim/preview",
+                 "/group/offsets/preview", "/reassignments/plan"}
     routes = {(method.upper(), re.sub(r"\{\w+\}", "1", path)) for path, methods in specification()["paths"].items()
               for method in methods if method in ("post", "put", "patch", "delete")}
     routes = {(method, f"/api/v1{path}") for method, path in routes if path not in questions}
     for method, path in routes:
-        console.raw(method, path, {"Content-Type": "application/json", "Authorization": f"Bearer {console.token}"}, None if method == "DELETE" else b"{}")
+        console.raw(method, path, {"Content-Type": "application/json", "Authorization": f"Bearer {console.token}"},
+                    None if method == "DELETE" else b"{}")
     node.stop()
     found = events(node, event="change", client="console", user="User:admin")
     assert {(event["action"], event["resource"].removeprefix("console:")) for event in found} == routes
