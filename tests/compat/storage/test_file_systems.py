@@ -33,8 +33,8 @@ def node_on(context, kind, **options):
 
 
 def cluster_on(context, kind):
-    cluster = Cluster(context, ["moldau"] * 3, properties=PROPERTIES | {"transaction.state.log.replication.factor": "3"},
-                      overrides={"min.insync.replicas": "2"})
+    replicated = {"transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
+    cluster = Cluster(context, ["moldau"] * 3, properties=PROPERTIES | replicated, overrides={"min.insync.replicas": "2"})
     for node in cluster.brokers.values():
         context.close_at_end(LoopDisk(node, kind))
     return cluster.start()
