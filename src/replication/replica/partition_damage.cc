@@ -212,14 +212,17 @@ void PartitionDamage::download_first_snapshot() {
 
 void PartitionDamage::on_first_snapshot(Offset base, const Result<std::string>& snapshot) {
   downloads_snapshot_ = false;
-  if (!snapshot)
-    host_.logger.limited(
-        io::Level::kWarn, "repair",
-        fmt::format(
-            "{0}: read_committed consumers wait for the producer state at offset {1}: {2}. Repair the store. "
-            "To give the remote records up, run: moldau topic trim {3} --partition {4} --before {1}",
-            owner_.name(), base.value, snapshot.error().message, owner_.identity().topic,
-            owner_.identity().id.partition.value));
+  if (!snapshot) {
+    std::string line =
+        fmt::format("{}: read_committed consumers wait for the producer state at offset {}: {}",
+                    owner_.name(), base.value, snapshot.error().message);
+    if (snapshot.error().code == ErrorCode::kCorruptMessage)  // the other errors pass
+      line += fmt::format(
+          ". Repair the store. To give the remote records up, run: moldau topic trim {} --partition {} "
+          "--before {}",
+          owner_.identity().topic, owner_.identity().id.partition.value, base.value);
+    host_.logger.limited(io::Level::kWarn, "repair", line);
+  }
   if (!snapshot || !owner_.available()) return rebuild_after(kPauseAfterFailedDownload);
   change_log(
       Change::kOther,
