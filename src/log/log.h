@@ -117,8 +117,6 @@ class Log {
   }
   // The log start offset that the manifest has. LogOwner::write_manifest() raises it.
   Offset listed_log_start() const { return parts_.manifest->log_start(); }
-  // Durable records up to here were missing at the end when the log was opened; 0: none were.
-  Offset lost_end() const { return parts_.durable.lost_end; }
   Offset active_base() const { return parts_.segments.active().base; }
   int64_t size() const { return parts_.segments.bytes(); }  // bytes of all segments
   int32_t segment_count() const { return static_cast<int32_t>(parts_.segments.count()); }

@@ -14,7 +14,8 @@ enum DamageRowKind : int64_t {
   kDirtyRow = 4,
   kPresumedRow = 5,
   kHiddenEpochsRow = 6,
-  kFirstSnapshotRow = 7
+  kFirstSnapshotRow = 7,
+  kLostEndRow = 8
 };
 
 }  // namespace
@@ -94,6 +95,12 @@ void LogDamage::set_lacks_first_snapshot(bool lacks) {
   changed();
 }
 
+void LogDamage::set_lost_end(Offset end) {
+  if (lost_end_ == end) return;
+  lost_end_ = end;
+  changed();
+}
+
 void LogDamage::set_dirty_from(Offset offset) {
   if (dirty_from_ == offset) return;
   dirty_from_ = offset;
@@ -136,6 +143,7 @@ std::vector<DamageRow> LogDamage::rows() const {
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
   for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
+  if (lost_end_ > Offset(0)) rows.push_back({kLostEndRow, lost_end_.value, 0, 0});
   return rows;
 }
 
@@ -151,6 +159,7 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
     if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
+    if (row[0] == kLostEndRow) damage.lost_end_ = at;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

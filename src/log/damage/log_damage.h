@@ -61,6 +61,10 @@ class LogDamage {
   // A range ends here whose epochs recovery could not learn. If an epoch seems to end here too, it may have ended earlier.
   bool hides_epochs_before(Offset end) const { return hiding_ends_.contains(end); }
 
+  // Recovery has found synced records up to here missing at the log's end. It lasts until the controller knows; 0: none.
+  Offset lost_end() const { return lost_end_; }
+  void set_lost_end(Offset end);
+
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
 
@@ -104,6 +108,7 @@ class LogDamage {
   std::optional<StateDoubt> doubt_;
   Offset log_start_{0};
   Offset presumed_end_{0};
+  Offset lost_end_{0};
   bool lacks_first_snapshot_ = false;
   std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;

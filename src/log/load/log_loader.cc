@@ -418,6 +418,10 @@ io::IoStatus LogLoader::finish() {
   if (log.segments.cleaned_to())
     log.segments.set_cleaned_to(
         std::min(*log.segments.cleaned_to(), log.segments.end()));  // what comes next is dirty
+  // Appends wait for the report of a lost end, so later records prove it even if the manifest lags.
+  if (listed_.is_current() && log.segments.end() > listed_.manifest().end &&
+      log.segments.end() >= how_.journaled_end)
+    log.damage.set_lost_end(Offset(0));
   log.epochs.truncate_from_end(log.segments.end());
   if (!listed_.is_current()) TRY(check_last_epochs());
   TRY(complete_epochs());

@@ -378,7 +378,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
     if (how_.only_copy && tail->end > tail->first)
       keep(*tail);
     else if (const Offset synced = std::max(listed_.manifest().end, how_.journaled_end); synced > next)
-      log_.durable.lost_end = synced;
+      log_.damage.set_lost_end(std::max(synced, log_.damage.lost_end()));
     if (end.valid_bytes < segment.size) end.problem = tail->reason;
   } else if (!stopped && next < durable_end) {
     TRY_ASSIGN(const bool hole, hole_after(index, next));

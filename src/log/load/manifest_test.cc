@@ -324,9 +324,12 @@ TEST_F(ManifestTest, ALostEndKeepsItsOffsetsUnlessAnotherReplicaHasIt) {
   ASSERT_TRUE(only.open());
   EXPECT_EQ(only.append({})->first_offset, Offset(60));
 
-  ASSERT_TRUE(open());
-  EXPECT_EQ(std::pair(log->log_end(), log->lost_end()), std::pair(Offset(40), Offset(60)));
-  EXPECT_FALSE(log->damage().any());
+  for (int start = 0; start < 2; ++start) {  // the first may end before it has reported the loss
+    ASSERT_TRUE(open());
+    EXPECT_EQ(std::pair(log->log_end(), log->damage().lost_end()), std::pair(Offset(40), Offset(60)));
+    EXPECT_FALSE(log->damage().any());
+    disk->power_loss(sim::Loss::kEverything);
+  }
 }
 
 TEST_F(ManifestTest, AnEndThatIsLostTogetherWithItKeepsItsOffsets) {

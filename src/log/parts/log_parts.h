@@ -14,7 +14,6 @@ namespace moldau {
 struct DurableEnds {
   Offset recovery_point{0};
   Offset synced_end{0};  // of the records alone
-  Offset lost_end{0};    // the loader has found durable records up to here missing at the end
   JournalLink journal;
   uint64_t damage_version = 0;  // that the manifest has
   bool names_pending = false;   // files were created since the directory was synced

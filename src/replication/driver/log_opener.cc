@@ -480,6 +480,7 @@ void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> 
   }
   // The files name offsets that the log doesn't have: it has lost them, or a crash came between a truncation and its checkpoint.
   opened.holds_appends = parts_.verdicts.losses().unreported().contains(id) ||
+                         log->damage().lost_end() > Offset(0) ||
                          std::ranges::any_of(Checkpoints::kKinds, [&](CheckpointKind kind) {
                            return parts_.checkpoints.find(root, kind, name) > log->log_end();
                          });

@@ -81,7 +81,7 @@ ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const Hoste
       .log_end = found.log ? std::optional(found.log->log_end()) : std::nullopt,
       .partial_copy = found.partial_copy,
       .damaged = found.log && !found.log->damage().ranges().empty(),
-      .listed_end = found.log ? found.log->lost_end() : Offset(0)};
+      .listed_end = found.log ? found.log->damage().lost_end() : Offset(0)};
   // The witness knows logs by their topic ids.
   if (!found.log && (found.name_reused || claim_ == StopClaim::kCrash)) return evidence;
   const LogName name(where.topic, id.partition);
