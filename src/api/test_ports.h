@@ -275,7 +275,10 @@ class TestVoting final : public ports::VotingPort {
 
 class TestLogDirs final : public ports::LogDirsPort {
  public:
-  void describe(io::Lane&, std::function<void(std::vector<ports::LogDir>)> done) override { done(dirs); }
+  void describe(io::Lane&, ports::PlannedTrims,
+                std::function<void(std::vector<ports::LogDir>)> done) override {
+    done(dirs);
+  }
   void alter(io::Lane&, std::vector<ports::ReplicaLogDir> replicas,
              std::function<void(std::vector<ErrorCode>)> done) override {
     std::vector<ErrorCode> errors;

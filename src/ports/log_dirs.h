@@ -1,6 +1,7 @@
 // LogDirsPort: the directories of log.dirs and the partitions in them.
 #pragma once
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,12 @@ struct LogDirPartition {
   int64_t size = 0;  // bytes of its segments
   int64_t offset_lag =
       0;  // how far its end is behind the high watermark; a future replica's, behind the log's end
-  bool is_future = false;  // the replica is being moved here
+  bool is_future = false;      // the replica is being moved here
+  int64_t produced_bytes = 0;  // a counter
+  int64_t trimmed_bytes = -1;  // what its planned trim would free; -1: it has none
 };
+
+using PlannedTrims = std::map<std::pair<std::string, PartitionId>, Offset>;  // the new log start offsets
 
 struct LogDir {
   ErrorCode error = ErrorCode::kNone;  // KAFKA_STORAGE_ERROR: it has failed
@@ -38,7 +43,8 @@ class LogDirsPort {
  public:
   virtual ~LogDirsPort() = default;
   // From any lane; `done` runs on `from`, once, with all directories in the order of log.dirs.
-  virtual void describe(io::Lane& from, std::function<void(std::vector<LogDir>)> done) = 0;
+  virtual void describe(io::Lane& from, PlannedTrims trims,
+                        std::function<void(std::vector<LogDir>)> done) = 0;
   // From any lane; `done` runs on `from`, once, with an error code for each replica, when their moves have begun (KIP-113).
   virtual void alter(io::Lane& from, std::vector<ReplicaLogDir> replicas,
                      std::function<void(std::vector<ErrorCode>)> done) = 0;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "base/ids.h"
 #include "base/uuid.h"
 
 namespace moldau::metrics {
@@ -31,9 +32,12 @@ struct FetchTraffic {  // counted by the lane that answers
 
 class FetchCounters {  // of one lane
  public:
-  void answered(const Uuid& topic, uint64_t bytes, bool failed) {
+  using PartitionBytes = absl::flat_hash_map<TopicPartition, uint64_t>;
+
+  void answered(const TopicPartition& id, uint64_t bytes, bool failed) {
     count(total_, bytes, failed);
-    count(by_topic_[topic], bytes, failed);
+    count(by_topic_[id.topic_id], bytes, failed);
+    if (bytes > 0) bytes_[id] += bytes;
   }
   // Nothing new of so many partitions of the topic.
   void answered_nothing(const Uuid& topic, uint64_t partitions) {
@@ -42,11 +46,16 @@ class FetchCounters {  // of one lane
   }
   const FetchTraffic& total() const { return total_; }
   const absl::flat_hash_map<Uuid, FetchTraffic>& by_topic() const { return by_topic_; }
+  const PartitionBytes& bytes_by_partition() const { return bytes_; }
   // Topics that are gone are forgotten; the total keeps what they had.
   template <class Exists>
   void keep_only(Exists&& exists) {
     absl::erase_if(by_topic_, [&](const auto& entry) { return !exists(entry.first); });
+    absl::erase_if(bytes_, [&](const auto& entry) { return !exists(entry.first.topic_id); });
+    kept_ = bytes_.size();
   }
+  // True once enough partitions were added to make keep_only() worth its time.
+  bool has_grown() const { return bytes_.size() > 2 * kept_ + 1000; }
 
  private:
   static void count(FetchTraffic& traffic, uint64_t bytes, bool failed) {
@@ -56,6 +65,8 @@ class FetchCounters {  // of one lane
   }
   FetchTraffic total_;
   absl::flat_hash_map<Uuid, FetchTraffic> by_topic_;
+  PartitionBytes bytes_;
+  size_t kept_ = 0;
 };
 
 }  // namespace moldau::metrics

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "api/services.h"
+#include "io/fan_out.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/describe_log_dirs.h"
 
@@ -19,9 +20,22 @@ bool is_cordoned(const BrokerRegistration* broker, const Uuid& directory) {
          std::ranges::find(*broker->cordoned_log_dirs, directory) != broker->cordoned_log_dirs->end();
 }
 
+using ConsumedBytes = std::vector<metrics::FetchCounters::PartitionBytes>;  // by lane; empty: not requested
+
+int64_t consumed_bytes_of(const ClusterImage& image, const ConsumedBytes& lanes,
+                          const ports::LogDirPartition& p) {
+  const TopicImage* topic = image.topic(p.topic);
+  if (!topic) return 0;
+  uint64_t bytes = 0;
+  for (const auto& lane : lanes)
+    if (const auto at = lane.find(TopicPartition{topic->id, p.partition}); at != lane.end())
+      bytes += at->second;
+  return static_cast<int64_t>(bytes);
+}
+
 // `wanted` is null where all are.
 void put(protocol::DescribeLogDirsResponse& response, const ports::LogDir& dir,
-         const std::set<LogDirPartition>* wanted) {
+         const std::set<LogDirPartition>* wanted, const ClusterImage& image, const ConsumedBytes& consumed) {
   auto& result = response.results.emplace_back();
   result.log_dir = dir.path;
   result.error_code = static_cast<int16_t>(dir.error);
@@ -36,6 +50,11 @@ void put(protocol::DescribeLogDirsResponse& response, const ports::LogDir& dir,
     partition.partition_size = p.size;
     partition.offset_lag = p.offset_lag;
     partition.is_future_key = p.is_future;
+    if (p.is_future) continue;
+    partition.trimmed_bytes = p.trimmed_bytes;
+    if (consumed.empty()) continue;
+    partition.produced_bytes = p.produced_bytes;
+    partition.consumed_bytes = consumed_bytes_of(image, consumed, p);
   }
 }
 
@@ -50,17 +69,34 @@ void handle_describe_log_dirs(Services& services, Call call) {
     for (const auto& topic : *request->topics)
       for (int32_t index : topic.partitions) wanted->emplace(topic.topic, index);
   }
+  ports::PlannedTrims trims;
+  for (const auto& trim : request->trims)
+    trims[{std::string(trim.topic), PartitionId(trim.partition)}] = Offset(trim.before);
+  const bool with_traffic = request->report_traffic;
   io::Lane& lane = call.lane();
   auto open = std::make_shared<Call>(std::move(call));
+  auto reply = [&services, open, wanted = std::move(wanted)](const std::vector<ports::LogDir>& dirs,
+                                                             const ConsumedBytes& consumed) {
+    protocol::DescribeLogDirsResponse response;
+    const ClusterImage& image = services.image(open->lane());
+    for (const ports::LogDir& dir : dirs) {
+      put(response, dir, wanted ? &*wanted : nullptr, image, consumed);
+      response.results.back().is_cordoned = is_cordoned(image.broker(services.node.id), dir.directory_id);
+    }
+    open->reply(response);
+  };
   services.broker->log_dirs.describe(
-      lane, [&services, open, wanted = std::move(wanted)](std::vector<ports::LogDir> dirs) {
-        protocol::DescribeLogDirsResponse response;
-        const BrokerRegistration* self = services.image(open->lane()).broker(services.node.id);
-        for (const ports::LogDir& dir : dirs) {
-          put(response, dir, wanted ? &*wanted : nullptr);
-          response.results.back().is_cordoned = is_cordoned(self, dir.directory_id);
-        }
-        open->reply(response);
+      lane, std::move(trims),
+      [&services, &lane, with_traffic, reply = std::move(reply)](std::vector<ports::LogDir> dirs) {
+        const bool is_stalled =
+            std::ranges::count(dirs, ErrorCode::kRequestTimedOut, &ports::LogDir::error) > 0;
+        if (!with_traffic || is_stalled) return reply(dirs, {});
+        io::gather<ConsumedBytes::value_type>(
+            lane, services.runtime.lanes(),
+            [&services](size_t i, const auto& give) {
+              give(services.fetch_counters[i].bytes_by_partition());
+            },
+            std::bind_front(reply, std::move(dirs)));
       });
 }
 

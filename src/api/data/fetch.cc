@@ -335,10 +335,12 @@ void count(Fetch& fetch) {
   const bool is_consumer = !is_from_replica(fetch.request);
   for (const auto& [cursor, outcome] : fetch.fetched) {
     const Uuid& topic = cursor->part.partition.topic_id;
-    counters.answered(topic, is_consumer ? static_cast<uint64_t>(outcome.records.length) : 0,
+    counters.answered(cursor->part.partition, is_consumer ? static_cast<uint64_t>(outcome.records.length) : 0,
                       outcome.error != ErrorCode::kNone);
     ++session.topics()[topic].reads;
   }
+  if (counters.has_grown())
+    counters.keep_only([&](const Uuid& id) { return fetch.services.image(fetch.lane).topic(id) != nullptr; });
   ++session.uncounted_fetches;
   if (session.topics().size() > kTopicsCountedAtOnce) {
     const Instant now = fetch.lane.clock().now();

@@ -7,9 +7,26 @@
 #include "metadata/degraded_deadline.h"
 
 namespace moldau {
+namespace {
+
+// Retention deletes the active segment for its offsets only on a full disk.
+int64_t bytes_freed_by_trim(const Partition& partition, const ports::PlannedTrims& trims) {
+  const auto trim = trims.find({partition.identity().topic, partition.identity().id.partition});
+  if (trim == trims.end()) return -1;
+  const Log& log = partition.log();
+  if (trim->second >= log.log_end() && partition.lacks_disk_space()) return log.size();
+  const auto segments = log.segments();
+  int64_t bytes = 0;
+  for (size_t i = 1; i < segments.size() && segments[i].base <= trim->second; ++i)
+    bytes += segments[i - 1].size;
+  return bytes;
+}
+
+}  // namespace
 
 struct LogDirReader::Reading {
   io::Lane& from;
+  const ports::PlannedTrims trims;
   std::function<void(std::vector<ports::LogDir>)> done;
   std::vector<ports::LogDir> dirs;
   size_t left = 0;
@@ -33,8 +50,9 @@ struct LogDirReader::Reading {
   }
 };
 
-void LogDirReader::describe(io::Lane& from, std::function<void(std::vector<ports::LogDir>)> done) {
-  auto reading = std::make_shared<Reading>(from, std::move(done));
+void LogDirReader::describe(io::Lane& from, ports::PlannedTrims trims,
+                            std::function<void(std::vector<ports::LogDir>)> done) {
+  auto reading = std::make_shared<Reading>(from, std::move(trims), std::move(done));
   p_.lane.run([this, reading] { gather(reading); });
 }
 
@@ -59,7 +77,9 @@ void LogDirReader::gather(const std::shared_ptr<Reading>& reading) {
         const int64_t lag = partition->high_watermark() - partition->log().log_end();
         some.emplace_back(
             id, partition->log().log_end(),
-            ports::LogDirPartition{topic, id.partition, partition->log().size(), std::max<int64_t>(lag, 0)});
+            ports::LogDirPartition{topic, id.partition, partition->log().size(), std::max<int64_t>(lag, 0),
+                                   false, static_cast<int64_t>(partition->traffic().bytes),
+                                   bytes_freed_by_trim(*partition, reading->trims)});
       });
       p_.lane.run([this, reading, some = std::move(some)]() mutable {
         for (auto& [id, log_end, partition] : some) {

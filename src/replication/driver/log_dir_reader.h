@@ -24,7 +24,8 @@ class LogDirReader final : public ports::LogDirsPort {
   };
   explicit LogDirReader(Parts parts) : p_(std::move(parts)) {}
 
-  void describe(io::Lane& from, std::function<void(std::vector<ports::LogDir>)> done) override;
+  void describe(io::Lane& from, ports::PlannedTrims trims,
+                std::function<void(std::vector<ports::LogDir>)> done) override;
   void alter(io::Lane& from, std::vector<ports::ReplicaLogDir> replicas,
              std::function<void(std::vector<ErrorCode>)> done) override;
 
