@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <map>
 
-#include "base/metrics/size_text.h"
 #include "cli/commands.h"
 #include "client/admin/disk_space.h"
 #include "client/admin/overview.h"
@@ -62,14 +61,10 @@ Table brokers_table(const protocol::DescribeClusterResponse& answer, const Parti
 
 Table log_dirs_table(Cluster& cluster) {
   Table table{"log_dirs", {"broker", "path", "online", "total_bytes", "free_bytes"}, {}};
-  const auto size = [](std::optional<int64_t> bytes) {
-    Cell cell(bytes);
-    if (bytes) cell.text = size_text(*bytes);
-    return cell;
-  };
   for (const auto& [broker, dirs] : describe_disk_space(cluster, cluster.short_timeout()))
     for (const LogDirSpace& dir : dirs)
-      table.rows.push_back({broker.value, dir.path, dir.online, size(dir.total_bytes), size(dir.free_bytes)});
+      table.rows.push_back(
+          {broker.value, dir.path, dir.online, size_cell(dir.total_bytes), size_cell(dir.free_bytes)});
   return table;
 }
 

@@ -433,7 +433,11 @@ TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
   EXPECT_EQ(done("reassign plan --file plan").out,
             "TOPIC  PARTITION  REPLICAS  TARGET\n"
             "t              0  1         1\n"
-            "t              1  1         7\n");
+            "t              1  1         7\n\n"
+            "BROKER  REPLICAS  PREFERRED-LEADERS  SIZE\n"
+            "     1  2 -> 1    2 -> 1             0 B\n"
+            "     7  0 -> 1    0 -> 1             0 B\n\n"
+            "The plan copies 1 replica(s), 0 B, and changes 1 preferred leader(s).\n");
   const Outcome some = run("reassign start --file plan --format json");
   EXPECT_EQ(some.out, R"([{"topic":"t","partition":0,"target":[1]}])"
                       "\n");

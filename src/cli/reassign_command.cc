@@ -9,6 +9,7 @@
 #include "base/text_decoder.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
+#include "cli/reassign_load.h"
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
 #include "client/admin/reassign_plan.h"
@@ -45,15 +46,22 @@ struct PlanOptions {
   int32_t replication_factor = 0;
   std::string file;
   bool balance = false;
+  LoadOptions load;
   int64_t throttle = 0;  // bytes per second; 0: none
 };
 
-Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options) {
+// With --by, `samples` gets the measured load.
+Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options,
+                                    std::optional<LoadSamples>& samples) {
   if (!options.file.empty()) return read_plan(session, options.file);
   if (options.from.empty() && options.to.empty() && options.replication_factor == 0 && !options.balance)
     return fail(
         ErrorCode::kInvalidRequest,
         "no moves were given: use --from, --to, --replication-factor, --balance, or --file with a plan");
+  if (!options.load.measures.empty()) {  // first, because the replicas may change meanwhile
+    TRY(session.cluster.learn_brokers());
+    samples = measure_load(session, options.load);
+  }
   TRY_ASSIGN(auto topics, all_topics(session.cluster));  // also for what the brokers carry
   TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
   apply_targets(running, topics);
@@ -66,7 +74,11 @@ Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options
       options.topics, {options.from.begin(), options.from.end()}, {options.to.begin(), options.to.end()}, {}};
   if (options.replication_factor > 0) wish.replication_factor = options.replication_factor;
   if (!options.balance) return plan_moves(topics, brokers, wish);
-  TRY_ASSIGN(BalancedPlan balanced, plan_balanced_moves(topics, brokers, wish));
+  TRY_ASSIGN(BalancedPlan balanced,
+             samples ? plan_load_moves(topics, brokers, wish, *samples, options.load.wish())
+                     : plan_balanced_moves(topics, brokers, wish));
+  if (samples)
+    warn_if_uneven(session, cost_of(topics, balanced.moves, *samples), wish, options.load.wish().goal);
   if (balanced.pinned > 0)
     session.warn(
         fmt::format("partitions left as they are because a replica is a placeholder, or on a fenced or "
@@ -76,12 +88,13 @@ Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options
 }
 
 Status plan(Session& session, const PlanOptions& options) {
-  TRY_ASSIGN(const auto moves, make_plan(session, options));
+  std::optional<LoadSamples> samples;
+  TRY_ASSIGN(const auto moves, make_plan(session, options, samples));
   if (session.format == Format::kJson) {  // as `start --file` and kafka-reassign-partitions take it
     session.out << moves_json(moves) << '\n';
     return {};
   }
-  TRY_ASSIGN(const auto topics, all_topics(session.cluster));
+  TRY_ASSIGN(auto topics, all_topics(session.cluster));
   Table table{"moves", {"topic", "partition", "replicas", "target"}, {}};
   for (const Move& move : moves) {
     const PartitionInfo* now = find_partition(topics, move.topic, move.partition);
@@ -91,6 +104,10 @@ Status plan(Session& session, const PlanOptions& options) {
     session.out << "nothing has to move\n";
   else
     print(session.out, session.format, table);
+  if (!samples && !moves.empty()) samples = measure_load(session, options.load);
+  if (!samples) return {};
+  if (const auto running = running_reassignments(session.cluster)) apply_targets(*running, topics);
+  print_cost(session, cost_of(topics, moves, *samples), options.load.wish().goal);
   return {};
 }
 
@@ -196,7 +213,8 @@ Status wait_for_moves(Session& session) {
 }
 
 Status start(Session& session, const PlanOptions& options) {
-  TRY_ASSIGN(const auto moves, make_plan(session, options));
+  std::optional<LoadSamples> samples;
+  TRY_ASSIGN(const auto moves, make_plan(session, options, samples));
   std::vector<ReassignmentWish> wishes;
   for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
   std::map<ReplicaId, std::string> log_dirs;  // of the partitions whose reassignment is accepted
@@ -328,6 +346,7 @@ void add_plan_options(CLI::App& app, PlanOptions& options) {
       ->type_name("FILE");
   app.add_flag("--balance", options.balance, "even out replicas and preferred leaders over brokers and racks")
       ->excludes("--file");
+  add_load_options(app, options.load);
 }
 
 }  // namespace

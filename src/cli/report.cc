@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "base/escape.h"
 #include "base/json/json.h"
+#include "base/metrics/size_text.h"
 
 namespace moldau::cli {
 namespace {
@@ -116,6 +117,12 @@ Cell::Cell(const std::vector<int32_t>& values) : text(values.empty() ? "-" : "")
 }
 Cell::Cell(const std::vector<std::string>& values)
     : text(values.empty() ? "-" : escape_controls(fmt::format("{}", fmt::join(values, ",")))), data(values) {}
+
+Cell size_cell(std::optional<int64_t> bytes) {
+  Cell cell(bytes);
+  if (bytes) cell.text = size_text(*bytes);
+  return cell;
+}
 
 Cell placeholders_cell(int64_t count) {
   Cell cell(count);

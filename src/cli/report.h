@@ -34,6 +34,9 @@ struct Cell {
 // A number of placeholder replicas. For a person, every command adds the same warning.
 Cell placeholders_cell(int64_t count);
 
+// A number of bytes. A person sees it with a unit.
+Cell size_cell(std::optional<int64_t> bytes);
+
 struct Table {
   std::string name;                  // the member's, in JSON
   std::vector<std::string> columns;  // as JSON names them: underscores, small letters

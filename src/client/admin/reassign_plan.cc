@@ -42,10 +42,6 @@ Result<Move> parse_move(const json::Value& entry) {
   return move;
 }
 
-bool may_use(const MoveWish& wish, int32_t id) {
-  return !wish.from.contains(id) && (wish.to.empty() || wish.to.contains(id));
-}
-
 class ChosenTopics {
  public:
   explicit ChosenTopics(const MoveWish& wish) : names_(wish.topics.begin(), wish.topics.end()) {}

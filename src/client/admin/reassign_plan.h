@@ -38,6 +38,10 @@ struct MoveWish {
   std::optional<int32_t> replication_factor;  // nullopt: as it is
 };
 
+inline bool may_use(const MoveWish& wish, int32_t id) {
+  return !wish.from.contains(id) && (wish.to.empty() || wish.to.contains(id));
+}
+
 // Those that change something. Each replica on a broker to be left goes to one that has none of the partition: from a rack that
 // the partition isn't in if there is one, then the one with the fewest replicas (preferred leaders, where the first of the
 // partition is replaced), then the lowest id. It takes the place in the order, so leaderships are spread as they were.

@@ -1,0 +1,146 @@
+#include "client/admin/load_plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace moldau::client {
+namespace {
+
+// By the fullest directory, because the broker chooses among them. One of unknown size has no room.
+double room_of(const ReplicaUsage& usage, int32_t broker, int32_t max_percent) {
+  const auto disks = usage.disks.find(broker);
+  if (disks == usage.disks.end()) return -1;
+  double room = HUGE_VAL;
+  for (const ReplicaUsage::Disk& disk : disks->second)
+    room = std::min(room, static_cast<double>(disk.usable_bytes) -
+                              static_cast<double>(disk.total_bytes) * (100 - max_percent) / 100);
+  return room;
+}
+
+// A replica that is catching up, as in a running reassignment, still needs the rest of its space.
+void reserve_for_lagging(const std::string& topic, const PartitionInfo& p, double bytes,
+                         const ReplicaUsage& usage, std::map<int32_t, LoadedBroker>& brokers) {
+  for (const int32_t id : p.replicas) {
+    if (!brokers.contains(id) || std::ranges::count(p.isr, id) > 0) continue;
+    const ReplicaUsage::Replica* own = usage.find(topic, p.index, id);
+    brokers[id].room -= std::max(bytes - static_cast<double>(own ? own->partition_size : 0), 0.0);
+  }
+}
+
+// The replicas of each partition after these moves.
+class PlannedTargets {
+ public:
+  PlannedTargets(const std::vector<TopicInfo>& topics, const std::vector<Move>& moves) {
+    for (const Move& move : moves) targets_[find_partition(topics, move.topic, move.partition)] = &move;
+  }
+  const std::vector<int32_t>& of(const PartitionInfo& p) const {
+    const auto at = targets_.find(&p);
+    return at == targets_.end() ? p.replicas : at->second->replicas;
+  }
+
+ private:
+  std::map<const PartitionInfo*, const Move*> targets_;
+};
+
+void carry(PlanCost::Carried& sum, const PartitionLoad& load, size_t place, size_t replicas) {
+  ++sum.replicas;
+  sum.leaders += place == 0;
+  sum.bytes += load.bytes;
+  sum.traffic += load.traffic_at(place, replicas);
+}
+
+void add_cost(PlanCost& cost, const std::vector<int32_t>& now, const std::vector<int32_t>& target,
+              const PartitionLoad& load) {
+  for (size_t i = 0; i < now.size(); ++i) carry(cost.brokers[now[i]].first, load, i, now.size());
+  for (size_t i = 0; i < target.size(); ++i) {
+    carry(cost.brokers[target[i]].second, load, i, target.size());
+    if (target[i] < 0 || std::ranges::count(now, target[i]) > 0) continue;
+    ++cost.moved.replicas;
+    cost.moved.bytes += load.bytes;
+  }
+  cost.moved.leaders += !now.empty() && !target.empty() && now.front() != target.front();
+}
+
+}  // namespace
+
+std::optional<PartitionLoad> LoadSamples::load_of(const std::string& topic,
+                                                  const PartitionInfo& partition) const {
+  using Replica = ReplicaUsage::Replica;
+  const auto size = now.size_of(topic, partition);
+  if (!size) return std::nullopt;
+  PartitionLoad load{static_cast<double>(*size)};
+  if (seconds == 0) return load;
+  const Replica *first = before.find(topic, partition.index, partition.leader.value),
+                *last = now.find(topic, partition.index, partition.leader.value);
+  if (!first || !last || last->produced_bytes < first->produced_bytes) return std::nullopt;
+  const auto rate = [&](int64_t Replica::*field) {
+    return static_cast<double>(std::max<int64_t>(last->*field - first->*field, 0)) / seconds;
+  };
+  load.produced = rate(first->produced_bytes < 0 ? &Replica::partition_size : &Replica::produced_bytes);
+  load.consumed = rate(&Replica::consumed_bytes);
+  return load;
+}
+
+bool LoadSamples::lacks_counters() const {
+  return std::ranges::any_of(before.replicas,
+                             [](const auto& entry) { return entry.second.produced_bytes < 0; });
+}
+
+Result<BalancedPlan> plan_load_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
+                                     const MoveWish& wish, const LoadSamples& samples, const LoadWish& load) {
+  TRY_ASSIGN(const auto required, plan_moves(topics, brokers, wish));
+  const PlannedTargets targets(topics, required);
+  std::map<int32_t, LoadedBroker> usable;
+  for (const Broker& broker : brokers) {
+    const int32_t id = broker.id.value;
+    if (!may_use(wish, id)) continue;
+    if (const auto failed = samples.now.failures.find(id); failed != samples.now.failures.end())
+      return fail(failed->second.code, "cannot measure the load of " + failed->second.message);
+    usable[id] = {broker.rack.value_or(""), room_of(samples.now, id, load.max_disk_percent)};
+  }
+  const std::set<std::string_view> chosen(wish.topics.begin(), wish.topics.end());
+  BalancedPlan plan;
+  std::vector<LoadedPartition> partitions;
+  std::vector<std::pair<const std::string*, int32_t>> names;
+  for (const TopicInfo& topic : topics) {
+    const bool is_chosen = chosen.empty() || chosen.contains(topic.name);
+    for (const PartitionInfo& p : topic.partitions) {
+      const auto measured = samples.load_of(topic.name, p);
+      const bool can_move =
+          measured && std::ranges::all_of(targets.of(p), [&](int32_t id) { return usable.contains(id); });
+      plan.pinned += is_chosen && !can_move;
+      partitions.push_back(
+          {p.replicas, targets.of(p), measured.value_or(PartitionLoad()), !is_chosen || !can_move});
+      names.emplace_back(&topic.name, p.index);
+      reserve_for_lagging(topic.name, p, partitions.back().load.bytes, samples.now, usable);
+    }
+  }
+  if (const auto i = balance_load(partitions, usable, load.goal))
+    return fail(ErrorCode::kInvalidReplicaAssignment,
+                fmt::format("{}-{}: no broker of a suitable rack has room for it below {} % of its disk",
+                            *names[*i].first, names[*i].second, load.max_disk_percent));
+  for (size_t i = 0; i < partitions.size(); ++i)
+    if (partitions[i].replicas != partitions[i].holders)
+      plan.moves.push_back({*names[i].first, names[i].second, partitions[i].replicas});
+  return plan;
+}
+
+PlanCost cost_of(const std::vector<TopicInfo>& topics, const std::vector<Move>& moves,
+                 const LoadSamples& samples) {
+  const PlannedTargets targets(topics, moves);
+  PlanCost cost;
+  for (const auto& entry : samples.now.disks) cost.brokers[entry.first] = {};
+  for (const TopicInfo& topic : topics) {
+    for (const PartitionInfo& p : topic.partitions) {
+      const auto load = samples.load_of(topic.name, p);
+      cost.unknown += !load;
+      add_cost(cost, p.replicas, targets.of(p), load.value_or(PartitionLoad()));
+    }
+  }
+  std::erase_if(cost.brokers, [](const auto& entry) { return entry.first < 0; });  // placeholders
+  return cost;
+}
+
+}  // namespace moldau::client
