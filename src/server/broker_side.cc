@@ -335,6 +335,8 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
   const ControllerRegistration* controller =
       image.controllers().find(parts_.storage.raft->announced_leader().leader);
   if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
+  if (controller && !has_conflicts_version(controller->features))
+    for (auto& disk : heartbeat.disks) disk.replica_bytes = -1;
   if (controller && has_conflicts_version(controller->features)) {
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
     auto silent = replication_->silent_leaders().overdue(home_.clock().now());

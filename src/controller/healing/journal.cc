@@ -20,7 +20,7 @@ namespace {
 //   lost,BROKER                      EPOCH
 //   rate,BROKER,SIDE                 RATE
 //   throttled,TOPIC_ID,SIDE          PARTITION:BROKER...
-constexpr std::array<std::string_view, 4> kReasonNames = {"lost", "disk", "rack", "new"};
+constexpr std::array<std::string_view, 5> kReasonNames = {"lost", "disk", "rack", "new", "size"};
 
 std::optional<int32_t> parse_id(std::string_view text) {
   const int64_t id = config::parse_integer(text).value_or(-1);
@@ -80,6 +80,7 @@ std::string describe_replacement(Reason reason, int32_t from, int32_t to) {
       return fmt::format("broker {} relieves the filling disk of broker {}", to, from);
     case Reason::kRackSpread:
       return fmt::format("broker {} replaces broker {} to use another rack", to, from);
+    case Reason::kUnevenSize: return fmt::format("broker {} takes a replica from fuller broker {}", to, from);
     case Reason::kNewBroker: break;
   }
   return fmt::format("new broker {} takes a replica from broker {}", to, from);

@@ -16,7 +16,7 @@
 
 namespace moldau::healing {
 
-enum class Reason : uint8_t { kLostBroker, kFillingDisk, kRackSpread, kNewBroker };
+enum class Reason : uint8_t { kLostBroker, kFillingDisk, kRackSpread, kNewBroker, kUnevenSize };
 
 // target[i] replaces original[i]. A broker that is in both lists has the same position in both.
 struct Move {

@@ -51,5 +51,6 @@ void replace_lost_brokers(Pass& pass);
 void relieve_disks(Pass& pass);
 void spread_over_racks(Pass& pass);
 void fill_new_brokers(Pass& pass);
+void even_out_sizes(Pass& pass);
 
 }  // namespace moldau::healing

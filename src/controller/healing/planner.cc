@@ -78,6 +78,7 @@ void start_moves(Pass& pass) {
   if (!is_calm(pass)) return;
   spread_over_racks(pass);
   fill_new_brokers(pass);
+  if (pass.settings.balances) even_out_sizes(pass);
 }
 
 }  // namespace

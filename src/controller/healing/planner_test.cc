@@ -53,6 +53,7 @@ std::function<Disk(BrokerId)> disks_with(const FakeCluster& c, const std::vector
       disk.largest.push_back({which.topic_id, which.partition.value, sizes.at(which.partition.value)});
       disk.usable_bytes -= disk.largest.back().size_bytes;
     }
+    disk.replica_bytes = 100 - disk.usable_bytes;
     return disk;
   };
 }
@@ -533,6 +534,21 @@ TEST(HealingCrashes, FillingDisk) {
         begin_with(c, 1, {{1}, {1}});
       },
       [](FakeCluster& c) { c.start({4}); }, 4, 1);
+}
+
+TEST_F(HealingTest, EvensOutSizesOnlyIfAskedAndThenRests) {
+  begin_with(c_, 2, {{1}, {1}, {1}, {2}});
+  healer_->disk_of = disks_with(c_, {30, 10, 10, 10});
+  configure(c_, "balance.min.bytes", "1");
+  wait(30min);
+  configure(c_, "balance.min.bytes", "41");
+  configure(c_, "balance.enable", "true");
+  wait(30min);
+  EXPECT_EQ(healer_->completed, 0);
+  configure(c_, "balance.min.bytes", "1");
+  for (int round = 0; round < 5; ++round) wait(30min);
+  EXPECT_EQ(healer_->completed, 2);
+  EXPECT_EQ(healer_->disk_of(BrokerId(1)).replica_bytes, 30);
 }
 
 }  // namespace

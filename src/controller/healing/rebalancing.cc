@@ -1,4 +1,4 @@
-// The moves between running brokers: off filling disks, into unused racks, and to new brokers.
+// The moves between running brokers: off filling disks, into unused racks, and to new or emptier brokers.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 #include "controller/configs/topic_configs.h"
 #include "controller/healing/pass.h"
 #include "metadata/balance/balance.h"
+#include "metadata/balance/load_balance.h"
 
 namespace moldau::healing {
 namespace {
@@ -137,6 +138,37 @@ void move_to_new_brokers(Pass& pass, std::span<const TopicPartition> sample,
   }
 }
 
+using BrokerSizes = std::map<int32_t, double>;
+
+// Of the brokers that take part in balancing. Empty if one of them has not reported.
+BrokerSizes reported_sizes(Pass& pass) {
+  BrokerSizes sizes;
+  for (const auto& [id, broker] : pass.survey.brokers()) {
+    if (!broker.accepts) continue;
+    if (broker.disks.empty() || std::ranges::min(broker.disks, {}, &Disk::replica_bytes).replica_bytes < 0) {
+      pass.wait_for(fmt::format("broker {} reports no sizes to balance by", id));
+      return {};
+    }
+    for (const Disk& disk : broker.disks) sizes[id] += static_cast<double>(disk.replica_bytes);
+  }
+  return sizes;
+}
+
+// Only a part of the plan starts, and a move may be cancelled, so each must be an improvement by itself.
+void start_if_it_evens(Pass& pass, const TopicPartition& which, const LoadedPartition& planned,
+                       BrokerSizes& sizes) {
+  for (size_t place = 0; place < planned.holders.size(); ++place) {
+    const int32_t from = planned.holders[place], to = planned.replicas[place];
+    if (std::ranges::count(planned.holders, to) > 0 ||
+        planned.load.bytes >= kMaxShareOfGap * (sizes.at(from) - sizes.at(to)) ||
+        !can_take(pass, which, planned.holders, place, to))
+      continue;
+    sizes[from] -= planned.load.bytes;
+    sizes[to] += planned.load.bytes;
+    return move_replica(pass, Reason::kUnevenSize, which, place, to);
+  }
+}
+
 }  // namespace
 
 void relieve_disks(Pass& pass) {
@@ -216,6 +248,35 @@ void fill_new_brokers(Pass& pass) {
   move_to_new_brokers(pass, std::span(sample).first(size), receivers);
   if (saw_all && pass.journal.moves.empty() && pass.plan.records.empty())
     pass.journal.established.merge(receivers);
+}
+
+void even_out_sizes(Pass& pass) {
+  constexpr int64_t kMaxTrials = 1'000'000;  // the control lane waits for them
+  // Sizes change without a record, so look again later.
+  pass.deadlines.has_passed(pass.deadlines.now() +
+                            std::max<Duration>(pass.settings.settle_time(), std::chrono::seconds(1)));
+  // The brokers' reports must show the last round first.
+  if (!pass.journal.moves.empty() || !pass.plan.records.empty() || !pass.memory.relieved_at.empty()) return;
+  BrokerSizes sizes = reported_sizes(pass);
+  if (sizes.empty()) return;
+  const auto [least, most] = std::ranges::minmax_element(sizes, {}, &BrokerSizes::value_type::second);
+  if (most->second - least->second < static_cast<double>(pass.settings.balance_min_bytes)) return;
+  std::map<int32_t, LoadedBroker> brokers;
+  for (const auto& [id, bytes] : sizes)
+    brokers[id] = {pass.survey.broker(id).rack, pass.survey.room(id), bytes};
+  std::vector<TopicPartition> sample;
+  std::vector<LoadedPartition> partitions;
+  for_each_movable(pass, [&](const TopicPartition& which, const PartitionRegistration& p) {
+    const double bytes = pass.survey.size_of(which);
+    if (bytes <= 0 || p.isr.size() < p.replicas.size() || !is_ready(pass, which)) return;
+    sample.push_back(which);
+    partitions.push_back({p.replicas.to_vector(), p.replicas.to_vector(), {bytes}});
+    for (const int32_t id : p.replicas.raw())
+      if (brokers.contains(id)) brokers[id].other_bytes -= bytes;
+  });
+  balance_load(partitions, brokers, {.size = true, .max_trials = kMaxTrials});
+  for (size_t i = 0; i < sample.size() && pass.has_free_slot(); ++i)
+    start_if_it_evens(pass, sample[i], partitions[i], sizes);
 }
 
 }  // namespace moldau::healing

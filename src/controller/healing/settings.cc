@@ -27,6 +27,8 @@ bool is_enabled(const ClusterImage& image) {
 
 Settings::Settings(const ClusterImage& image)
     : enabled(is_enabled(image)),
+      balances(*config::parse_boolean(setting(image, "auto.heal.balance.enable"))),
+      balance_min_bytes(number(image, "auto.heal.balance.min.bytes")),
       delay(from_ms(number(image, "auto.heal.delay.ms"))),
       disk_percent(number(image, "auto.heal.disk.percent")),
       max_down_brokers(static_cast<size_t>(number(image, "auto.heal.max.down.brokers"))),

@@ -16,6 +16,8 @@ struct Settings {
   Duration settle_time() const { return std::min<Duration>(delay, std::chrono::minutes(2)); }
 
   bool enabled;
+  bool balances;
+  int64_t balance_min_bytes;
   Duration delay;
   int64_t disk_percent;
   size_t max_down_brokers;

@@ -1,6 +1,7 @@
 #include "controller/healing/survey.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "config/value.h"
 
@@ -102,6 +103,16 @@ Space Survey::space(int32_t id, double more_bytes) const {
   for (const Disk& disk : broker(id).disks)
     worst = std::max(worst, space_of(disk, disk_percent_, more_bytes));
   return worst;
+}
+
+double Survey::room(int32_t id) const {
+  double least = HUGE_VAL;
+  for (const Disk& disk : broker(id).disks) {
+    least =
+        std::min(least, static_cast<double>(disk.usable_bytes) - 2 * static_cast<double>(disk.reserve_bytes));
+    if (disk_percent_ < 100) least = std::min(least, -bytes_above(disk, disk_percent_ - kAmpleMarginPercent));
+  }
+  return least - broker(id).incoming_bytes;
 }
 
 Space Survey::space_with(int32_t id, const TopicPartition& which) const {

@@ -54,6 +54,8 @@ class Survey {
   Space space(int32_t id, double more_bytes = 0) const;
   // Likewise, once it has its incoming replicas and this one.
   Space space_with(int32_t id, const TopicPartition& which) const;
+  double room(int32_t id) const;                      // the bytes that it can take and still have ample space
+  double size_of(const TopicPartition& which) const;  // 0 if unknown
   // Whether a replica at another position than `place` is in the rack of this broker. Lost replicas don't count.
   bool shares_rack(std::span<const int32_t> replicas, size_t place, int32_t id) const;
   bool keeps_racks(std::span<const int32_t> replicas, size_t place, int32_t id) const {
@@ -66,7 +68,6 @@ class Survey {
 
  private:
   void count(const Journal& journal, const TopicPartition& which, const PartitionRegistration& partition);
-  double size_of(const TopicPartition& which) const;
 
   int64_t disk_percent_;
   std::map<int32_t, SurveyedBroker> brokers_;

@@ -83,11 +83,11 @@ class LoadBalancer {
            (heavy > light && deviation((heavy + light) / 2) < kLoadTolerance);
   }
 
-  // Settles. The factor refuses a step that nearly reverses the two loads, which noise would then undo.
+  // Settles
   static bool improves(const Node& from, const Node& to, const Load& weight) {
     double gain = 0;
     for (size_t i = 0; i < weight.size(); ++i)
-      gain += weight[i] * (0.9 * (from.load[i] - to.load[i]) - weight[i]);
+      gain += weight[i] * (kMaxShareOfGap * (from.load[i] - to.load[i]) - weight[i]);
     return gain > 0;
   }
 

@@ -16,6 +16,8 @@
 namespace moldau {
 
 inline constexpr double kLoadTolerance = 0.1;  // of the mean
+// A larger step would nearly reverse the loads of two brokers, and noise would then undo it.
+inline constexpr double kMaxShareOfGap = 0.9;
 
 struct PartitionLoad {
   double bytes = 0;                   // of one replica

@@ -93,11 +93,14 @@ void BrokerDisks::on_surveyed(size_t root, const std::vector<ReplicaSizes>& lane
   std::ranges::partial_sort(all, end, std::greater(), &ReplicaSizes::value_type::size_bytes);
   // Healing watches the progress of its moves.
   const ClusterImage& image = p_.images.current(p_.lane);
-  const auto end_of_new = std::partition(end, all.end(), [&](const auto& replica) {
+  const auto is_new = [&](const auto& replica) {
     const PartitionRegistration* p = image.partition({replica.topic_id, PartitionId(replica.partition)});
     return p && p->adding_replicas.contains(p_.self);
-  });
+  };
+  if (std::ranges::any_of(all, is_new)) surveys_[root].due = p_.lane.clock().now();
+  const auto end_of_new = std::partition(end, all.end(), is_new);
   surveys_[root].largest.assign(all.begin(), end + std::min(end_of_new - end, kMaxReportedNewReplicas));
+  surveys_[root].replica_bytes = bytes;
   surveys_[root].running = false;
 }
 
@@ -106,7 +109,8 @@ std::vector<protocol::BrokerHeartbeatRequest::DiskUsage> BrokerDisks::usage() co
   for (const io::DiskReserve* disk : p_.monitor.online())
     if (const auto root = root_of(disk->directory()))
       out.push_back({p_.directories.id(*root).value_or(Uuid()), disk->space().total_bytes,
-                     disk->space().usable_bytes, disk->reserve_bytes(), surveys_[*root].largest});
+                     disk->space().usable_bytes, disk->reserve_bytes(), surveys_[*root].largest,
+                     surveys_[*root].replica_bytes});
   return out;
 }
 

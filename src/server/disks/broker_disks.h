@@ -39,6 +39,7 @@ class BrokerDisks {
     size_t hosted = 0;         // the broker's replicas, and
     int64_t usable_bytes = 0;  // the free space, when it began
     ReplicaSizes largest;
+    int64_t replica_bytes = -1;
   };
 
   std::optional<size_t> root_of(const std::string& directory) const;
