@@ -10,6 +10,7 @@
 #include "client/admin/configs.h"
 #include "client/admin/reassignments.h"
 #include "client/admin/replica_lag.h"
+#include "client/admin/replica_usage.h"
 #include "client/topics.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_partitions.h"
@@ -127,16 +128,48 @@ Status create(Session& session, const CreateOptions& options) {
 
 // ---- list
 
-Status list(Session& session, bool exclude_internal) {
+ReplicaUsage sizes_with_warnings(Session& session) {
+  ReplicaUsage usage = read_replica_usage(session.cluster, session.cluster.timeout());
+  for (const auto& [broker, error] : usage.failures) session.warn("sizes are missing from " + error.message);
+  return usage;
+}
+
+// Of one replica of each partition. Unknown if one of them is.
+std::optional<int64_t> topic_size(const ReplicaUsage& usage, const TopicInfo& topic) {
+  int64_t total = 0;
+  for (const PartitionInfo& partition : topic.partitions) {
+    const auto size = usage.size_of(topic.name, partition);
+    if (!size) return std::nullopt;
+    total += *size;
+  }
+  return total;
+}
+
+struct TopicListOptions {
+  bool exclude_internal = false, sizes = false;
+};
+
+Status list(Session& session, const TopicListOptions& options) {
   TRY_ASSIGN(const auto topics, all_topics(session.cluster));
   const auto factors = replication_factors(session.cluster, topics, {});
   Table table{"topics", {"topic", "partitions", "replication_factor", "internal"}, {}};
+  const ReplicaUsage usage = options.sizes ? sizes_with_warnings(session) : ReplicaUsage();
+  if (options.sizes) table.columns.insert(table.columns.end(), {"size", "size_of_all_replicas"});
   for (const TopicInfo& topic : topics) {
-    if (topic.internal && exclude_internal) continue;
+    if (topic.internal && options.exclude_internal) continue;
     const size_t replicas = factors.at(topic.name);
     table.rows.push_back({topic.name, static_cast<int64_t>(topic.partitions.size()),
                           static_cast<int64_t>(replicas), topic.internal});
+    if (!options.sizes) continue;
+    table.rows.back().push_back(size_cell(topic_size(usage, topic)));
+    table.rows.back().push_back(
+        size_cell(usage.sum(topic.name, topic.partitions, &ReplicaUsage::Replica::partition_size)));
   }
+  if (options.sizes)
+    std::ranges::stable_sort(table.rows, std::greater(), [](const std::vector<Cell>& row) {
+      const int64_t* size = std::get_if<int64_t>(&row[row.size() - 2].data);
+      return size ? *size : -1;
+    });
   print(session.out, session.format, table);
   return {};
 }
@@ -145,7 +178,7 @@ Status list(Session& session, bool exclude_internal) {
 
 struct DescribeOptions {
   std::vector<std::string> names;
-  bool under_replicated = false, unavailable = false, holds = false;
+  bool under_replicated = false, unavailable = false, holds = false, sizes = false;
 };
 
 bool is_shown(const PartitionInfo& partition, const DescribeOptions& options) {
@@ -205,6 +238,7 @@ Status describe(Session& session, const DescribeOptions& options) {
   const auto factors = replication_factors(session.cluster, topics, unresponsive);
   const SegmentHolds holds = options.holds ? find_segment_holds(session.cluster, topics) : SegmentHolds();
   for (const std::string& warning : holds.warnings) session.warn(warning);
+  const ReplicaUsage usage = options.sizes ? sizes_with_warnings(session) : ReplicaUsage();
   std::vector<Description> out;
   size_t next = 0, next_lags = 0;
   for (size_t t = 0; t < topics.size(); ++t) {
@@ -215,6 +249,7 @@ Status describe(Session& session, const DescribeOptions& options) {
         "partitions",
         {"partition", "leader", "leader_epoch", "replicas", "isr", "offline", "start_offset", "end_offset"},
         {}};
+    if (options.sizes) table.columns.emplace_back("size");
     if (options.holds) table.columns.emplace_back("hold");
     for (const PartitionInfo& p : topic.partitions) {
       std::optional<int64_t> start, end;
@@ -225,6 +260,7 @@ Status describe(Session& session, const DescribeOptions& options) {
       if (!is_shown(p, options)) continue;
       table.rows.push_back({p.index, p.has_leader() ? Cell(p.leader.value) : Cell(), p.leader_epoch,
                             p.replicas, p.isr, p.offline, start, end});
+      if (options.sizes) table.rows.back().push_back(size_cell(usage.size_of(topic.name, p)));
       const auto hold = holds.by_partition.find({topic.name, p.index});
       if (options.holds)
         table.rows.back().push_back(hold == holds.by_partition.end() ? Cell() : Cell(hold->second));
@@ -361,6 +397,7 @@ void add_describe(CommandLine& line) {
   app.add_flag("--under-replicated", options->under_replicated,
                "show only partitions with replicas outside the ISR");
   app.add_flag("--unavailable", options->unavailable, "show only partitions without a leader");
+  app.add_flag("--sizes", options->sizes, "also show the bytes on disk of each partition's largest replica");
   app.add_flag("--holds", options->holds, "also show what keeps the oldest segment on each leader's disk");
 }
 
@@ -377,9 +414,11 @@ void add_alter(CommandLine& line) {
 
 void add_topic_actions(CommandLine& line) {
   add_create(line);
-  auto exclude_internal = std::make_shared<bool>(false);
-  line.add("list", "list all topics", [exclude_internal](Session& s) { return list(s, *exclude_internal); })
-      .add_flag("--exclude-internal", *exclude_internal, "omit internal topics such as __consumer_offsets");
+  auto listed = std::make_shared<TopicListOptions>();
+  CLI::App& list_app = line.add("list", "list all topics", [listed](Session& s) { return list(s, *listed); });
+  list_app.add_flag("--exclude-internal", listed->exclude_internal,
+                    "omit internal topics such as __consumer_offsets");
+  list_app.add_flag("--sizes", listed->sizes, "also show the bytes on disk, the largest topic first");
   add_describe(line);
   add_alter(line);
   auto options = std::make_shared<DeleteOptions>();

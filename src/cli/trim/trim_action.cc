@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/times.h"
+#include "client/admin/replica_usage.h"
 #include "client/admin/trim.h"
 #include "config/value.h"
 
@@ -56,9 +57,36 @@ Status run_trim(Session& session, const TopicInfo& topic, TrimPlan& plan) {
   return {};
 }
 
+// By partition, over all its replicas. Warns if records would go and no space would.
+std::map<int32_t, std::optional<int64_t>> freed_bytes(Session& session, const TopicInfo& topic,
+                                                      const TrimPlan& plan) {
+  protocol::DescribeLogDirsRequest request;
+  auto& wanted = request.topics.emplace().emplace_back();
+  wanted.topic = topic.name;
+  for (const auto& [index, p] : plan) {
+    wanted.partitions.push_back(index);
+    request.trims.push_back({topic.name, index, p.new_start});
+  }
+  const ReplicaUsage usage = read_replica_usage(session.cluster, session.cluster.short_timeout(), request);
+  std::map<int32_t, std::optional<int64_t>> freed;
+  bool deletes = false, may_free = false;
+  for (const auto& [index, p] : plan) {
+    freed[index] = usage.sum(topic.name, {topic.partition(index), 1}, &ReplicaUsage::Replica::trimmed_bytes);
+    deletes |= p.new_start > p.start;
+    may_free |= freed[index] != 0;
+  }
+  if (deletes && !may_free)
+    session.warn(
+        "this trim frees no space on the brokers' disks yet, because only whole, closed segments are "
+        "deleted");
+  return freed;
+}
+
 Status trim_topic(Session& session, const TrimOptions& options) {
   TRY_ASSIGN(const TopicInfo topic, existing_topic(session.cluster, options.topic));
   TRY_ASSIGN(TrimPlan plan, plan_with_advice(session, topic, options));
+  const bool previews = options.dry_run || (session.interactive && !options.yes);
+  auto freed = previews ? freed_bytes(session, topic, plan) : std::map<int32_t, std::optional<int64_t>>();
   if (!options.dry_run) {
     int64_t records = 0;
     for (const auto& entry : plan) records += entry.second.new_start - entry.second.start;
@@ -68,8 +96,11 @@ Status trim_topic(Session& session, const TrimOptions& options) {
     TRY(run_trim(session, topic, plan));
   }
   Table table{"partitions", {"topic", "partition", "old_start", "new_start", "end", "deleted"}, {}};
-  for (const auto& [index, p] : plan)
+  if (options.dry_run) table.columns.emplace_back("freed_bytes");
+  for (const auto& [index, p] : plan) {
     table.rows.push_back({options.topic, index, p.start, p.new_start, p.end, p.new_start - p.start});
+    if (options.dry_run) table.rows.back().push_back(size_cell(freed[index]));
+  }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   if (options.dry_run) session.note_dry_run();
   return {};
@@ -92,7 +123,8 @@ void add_trim_action(CommandLine& line) {
   app.add_option("-p,--partition", options->partitions, "only these partitions, as in 0,3")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_flag("--dry-run", options->dry_run, "show the new start offsets and change nothing");
+  app.add_flag("--dry-run", options->dry_run,
+               "show the new start offsets and the freed bytes, and change nothing");
   app.add_flag("-y,--yes", options->yes, "delete without asking; the question is asked only at a terminal");
 }
 
