@@ -63,7 +63,8 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
     default:
       what_to_do =
           is_bootstrap
-              ? "Start a broker there, or name another one with --bootstrap-server"
+              ? "Start a broker there, or name another one with --bootstrap-server. If it is "
+                "still starting, /ready on its admin port (9404 by default) says what it waits for"
               : "The broker may be down. If it is running, set its advertised.listeners to an address "
                 "that can be reached from here";
   }
