@@ -26,6 +26,8 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
   for (; at != groups.end() && items < max_items; ++at, ++items) {
     GroupSample& group = out.groups.emplace_back();
     group.id = at->first;
+    const Group::Listing listing = at->second->listing();
+    group.type = listing.type, group.state = listing.state;
     group.members = static_cast<int64_t>(at->second->size());
     if (const auto* with_tasks = dynamic_cast<const streams::StreamsGroup*>(at->second.get())) {
       group.streams = sample_tasks(*with_tasks);

@@ -36,6 +36,7 @@ struct GroupSample {
   // Only a share group has this. Its topics are filled in later, from the share coordinators.
   std::shared_ptr<const share_group::StatePartitions> share = nullptr;
   std::optional<Streams> streams = std::nullopt;
+  std::string_view type{}, state{};  // string literals
 };
 
 struct GroupSamples {

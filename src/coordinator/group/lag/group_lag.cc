@@ -67,7 +67,8 @@ void GroupLag::add_metrics(metrics::Registry& registry) {
     collect([reply](std::optional<Collected> result) {
       if (!result) return reply(nullptr);
       reply([found = *std::move(result)](metrics::PrometheusText& out) {
-        out.append(lag_text(found.groups, found.high_watermarks, kMaxTextBytes) + streams_text(found.groups));
+        out.append(lag_text(found.groups, found.high_watermarks, kMaxTextBytes) +
+                   group_states_text(found.groups) + streams_text(found.groups));
       });
     });
   });

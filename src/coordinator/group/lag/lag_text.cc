@@ -3,6 +3,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <tuple>
 
@@ -198,6 +199,20 @@ QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const Clust
   }
   for (auto& [leader, of_leader] : queries) std::ranges::sort(of_leader, {}, &ports::OffsetQuery::partition);
   return queries;
+}
+
+std::string group_states_text(const std::vector<GroupSample>& groups) {
+  std::map<std::pair<std::string_view, std::string_view>, int64_t> counts;
+  for (const char* state : {"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"})
+    counts[{"classic", state}] = 0;
+  for (const char* state : {"Empty", "Assigning", "Reconciling", "Stable"}) counts[{"consumer", state}] = 0;
+  for (const GroupSample& group : groups)
+    if (!group.share && !group.streams) ++counts[{group.type, group.state}];
+  PrometheusText out(1 << 10);
+  out.family("moldau_consumer_groups", "gauge", "Consumer groups that this broker coordinates");
+  for (const auto& [labels, count] : counts)
+    out.sample().label("protocol", labels.first).label("state", labels.second).value(count);
+  return out.take();
 }
 
 std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,

@@ -24,4 +24,6 @@ QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const Clust
 std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,
                      size_t max_bytes);
 
+std::string group_states_text(const std::vector<GroupSample>& groups);
+
 }  // namespace moldau
