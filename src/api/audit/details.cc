@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
+#include "io/logger.h"
 #include "metadata/cluster_image.h"
 #include "security/authorizer/acl.h"
 
@@ -14,12 +15,11 @@ bool is_public_config(const json::Value& entry) {
   const std::string_view name = json::as_string(json::find(&entry, "name")).value_or(""),
                          value = json::as_string(json::find(&entry, "value")).value_or("");
   constexpr std::string_view kLogLevels[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
-  if (config::contains(kLogLevels, value)) return true;
   if (value.contains("://") && value.contains('@')) return false;
   for (const auto keys :
        {config::broker_keys(), config::topic_keys(), config::group_keys(), config::client_metrics_keys()})
     if (const config::Key* key = config::find(keys, name)) return key->type != config::Type::kPassword;
-  return false;
+  return config::contains(kLogLevels, value) && config::contains(io::LogLevels::components(), name);
 }
 
 // Empty if the number stands for itself.
