@@ -99,6 +99,9 @@ void NodeReports::start(const ports::ReportRequest& request) {
                         [](const auto& lanes, Duration /*uptime*/) { return clients_json(lanes); });
   if (kind == ReportKind::kTrafficHistory)
     return write(kind, [history = history_, now = home_.clock().now()] { return history.to_json(now); });
+  if (kind == ReportKind::kMetrics)
+    return sources_.metrics(
+        lifetime_.guard([this, kind](std::string text) { finish(kind, std::move(text)); }));
   if (kind == ReportKind::kHealth)
     return probes_.health(
         [this](http::Response verdict) { finish(ReportKind::kHealth, std::move(verdict.body)); });

@@ -37,6 +37,7 @@ class NodeReports final : public ports::ReportsPort {
     // These are called on the data lane with this index.
     std::function<TrafficSample(size_t lane)> traffic;
     std::function<std::vector<ports::ClientSample>(size_t lane)> clients;
+    std::function<void(std::move_only_function<void(std::string)>)> metrics{};  // on the control lane
   };
 
   NodeReports(io::Runtime& runtime, Sources sources);

@@ -5,6 +5,7 @@
 #include "cli/commands.h"
 #include "client/admin/disk_space.h"
 #include "client/admin/overview.h"
+#include "client/admin/text_reports.h"
 #include "protocol/messages/describe_quorum.h"
 
 namespace moldau::cli {
@@ -71,7 +72,15 @@ Table log_dirs_table(Cluster& cluster) {
 Status brokers(Session& session) {
   TRY_ASSIGN(const auto answer, ask_for_brokers(session));
   TRY_ASSIGN(const PartitionTotals health, count_partitions(session.cluster));
-  print(session.out, session.format, brokers_table(answer.message, health));
+  Table table = brokers_table(answer.message, health);
+  const auto versions =
+      request_broker_texts(session.cluster, ReportKind::kVersion, session.cluster.short_timeout());
+  table.columns.emplace_back("version");
+  for (size_t i = 0; i < table.rows.size(); ++i) {
+    const auto at = versions.find(BrokerId(answer->brokers[i].broker_id));
+    table.rows[i].push_back(at != versions.end() && at->second ? Cell(*at->second) : Cell());
+  }
+  print(session.out, session.format, table);
   return {};
 }
 
@@ -150,7 +159,8 @@ Status api_versions(Session& session, int32_t only) {
 void add_cluster_actions(CommandLine& line) {
   line.add("describe", "show the cluster id, controller, brokers, features, partition counts and free space",
            describe);
-  line.add("brokers", "list the brokers with their numbers of leaders and replicas", brokers);
+  line.add("brokers", "list the brokers with their versions and their numbers of leaders and replicas",
+           brokers);
   auto only = std::make_shared<int32_t>(-1);
   line.add("api-versions",
            "list the API versions that brokers support, and those that this program would use",

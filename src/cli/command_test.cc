@@ -409,8 +409,8 @@ TEST_F(Commands, TheClusterAndItsConfiguration) {
   refused("config describe broker 7", 1, "the broker id is unknown");
   refused("config alter topic t", 2, "nothing to do");
   EXPECT_EQ(done("cluster brokers").out,
-            "ID  HOST    PORT  RACK  CONTROLLER  FENCED  LEADERS  REPLICAS\n"
-            " 1  broker  9092  -     yes         no            1         1\n");
+            "ID  HOST    PORT  RACK  CONTROLLER  FENCED  LEADERS  REPLICAS  VERSION\n"
+            " 1  broker  9092  -     yes         no            1         1  unknown\n");
   const std::string described = done("cluster describe --format json").out;
   EXPECT_NE(described.find(R"("topics":1,"partitions":1,"under_replicated_partitions":0,)"),
             std::string::npos);

@@ -20,6 +20,9 @@ enum class ReportKind : int8_t {
   kClients = 6,           // DescribeCluster, on a broker listener
   kTrafficHistory = 7,    // likewise
   kLagHistory = 8,        // likewise
+  kVersion = 9,           // DescribeCluster, on any listener; plain text
+  kMetrics = 10,          // likewise
+  kLog = 11,              // likewise
 };
 
 // The values of DescribeCluster's field `storage.action`. Each is followed by the node's report about damage.

@@ -44,6 +44,7 @@ class AdminSide final : public http::Handler {
   void serve_console(http::Handler& console) { console_ = &console; }  // before listen()
   Result<std::shared_ptr<const ClusterImage>> image() const;  // on any lane; the error says why there is none
   void serve(Parts parts);                                    // the node is running
+  admin::Scraper& scraper() { return scraper_; }
   void begin_shutdown();
   void stop(io::Task done);
 

@@ -2,6 +2,7 @@
 
 #include "base/json/json.h"
 #include "controller/status/controller_status.h"
+#include "io/process/recent_lines.h"
 #include "metadata/backup/node_backup.h"
 #include "metadata/topic_access.h"
 #include "server/options/coordinator_options.h"
@@ -39,6 +40,8 @@ Result<admin::NodeReports::Writer> controller_report(const ReportParts& parts,
                                                      const ports::ReportRequest& request) {
   if (request.kind == ReportKind::kMetadataBackup) return backup_report(parts);
   if (request.kind == ReportKind::kLagHistory) return lag_report(parts, request);
+  if (request.kind == ReportKind::kVersion) return [version = parts.version] { return version; };
+  if (request.kind == ReportKind::kLog) return io::recent_log_lines;
   if (!parts.controller) return fail(ErrorCode::kNotLeaderOrFollower);
   if (request.kind == ReportKind::kControllerStatus) {
     auto status = parts.controller->status();
@@ -117,7 +120,8 @@ std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const
           .controller =
               [parts](const ports::ReportRequest& request) { return controller_report(parts, request); },
           .traffic = [parts](size_t lane) { return lane_traffic(parts, lane); },
-          .clients = [parts](size_t lane) { return parts.clients.sample_clients(lane); }});
+          .clients = [parts](size_t lane) { return parts.clients.sample_clients(lane); },
+          .metrics = std::bind_front(&admin::Scraper::scrape, &parts.scraper)});
 }
 
 std::unique_ptr<admin::StorageService> make_storage_service(const ReportParts& parts,

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "admin/node_reports.h"
+#include "admin/scraper.h"
 #include "admin/storage/storage_service.h"
 #include "api/services.h"
 #include "server/broker_side.h"
@@ -33,6 +34,8 @@ struct ReportParts {  // all outlive the reports
   LaneImages& images;
   RaftDriver& raft;
   ports::PeersPort& controller_peers;
+  admin::Scraper& scraper;
+  const std::string& version;
 };
 
 std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options,

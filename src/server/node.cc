@@ -402,8 +402,9 @@ void Node::Core::serve_controllers() {
   if (broker_)
     services_->share_delivery = std::make_shared<api::ShareDelivery>(
         broker_->shares(), runtime_.lanes().size(), options_.integer("group.share.max.share.sessions"));
-  const ReportParts parts{*services_,          clients_,        broker_.get(),     controllers_->own(),
-                          follower_->images(), *storage_->raft, *controller_peers_};
+  const ReportParts parts{*services_,          clients_,        broker_.get(),      controllers_->own(),
+                          follower_->images(), *storage_->raft, *controller_peers_, admin_.scraper(),
+                          options_.version};
   storage_service_ =
       make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
   storage_service_->report_disks([this] { return disks_.online(); });

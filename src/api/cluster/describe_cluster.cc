@@ -87,13 +87,14 @@ void handle_report_request(Services& services, Call call, const DescribeClusterR
     report.topic_access = Access(services, call).visible_topics();
   } else {
     // A backup has the credentials, so it needs the same permission as fetching the metadata log.
-    const auto operation =
-        report.kind == kMetadataBackup ? AclOperation::kClusterAction : AclOperation::kDescribe;
+    // The metrics and the log name all topics and groups, so they need the permission that can grant any other.
+    auto operation = report.kind == kMetadataBackup ? AclOperation::kClusterAction : AclOperation::kDescribe;
+    if (report.kind == kMetrics || report.kind == kLog) operation = AclOperation::kAlter;
     if (!require(services, call, operation, ResourceType::kCluster, kClusterResource)) return;
   }
   reply_with_report<DescribeClusterResponse>(
       services, std::move(call), report,
-      {kHealth, kTraffic, kMetadataBackup, kClients, kTrafficHistory, kLagHistory});
+      {kHealth, kTraffic, kMetadataBackup, kClients, kTrafficHistory, kLagHistory, kVersion, kMetrics, kLog});
 }
 
 }  // namespace
@@ -124,6 +125,10 @@ void handle_controller_describe_cluster(Services& services, Call call) {
   if (!request) return;
   if (request->storage.action != 0) return handle_storage_request(services, std::move(call), *request);
   if (!require(services, call, AclOperation::kAlter, ResourceType::kCluster, kClusterResource)) return;
+  if (request->report >= std::to_underlying(ReportKind::kVersion))
+    return reply_with_report<DescribeClusterResponse>(
+        services, std::move(call), {ReportKind{request->report}},
+        {ReportKind::kVersion, ReportKind::kMetrics, ReportKind::kLog});
   if (!knows_cluster(services, call.lane())) {
     if (call.lane().clock().now() - call.received() < kWaitAtMost)
       return wait_for_cluster(services, std::move(call));

@@ -25,7 +25,7 @@ struct ReportRequestsTest : ::testing::Test, ports::ReportsPort {
 };
 
 TEST_F(ReportRequestsTest, EachApiHasItsOwnReports) {
-  for (const int number : {-1, 1, 2, 3, 4, 5, 6, 7, 8, 9}) {
+  for (const int number : {-1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}) {
     const auto kind = static_cast<int8_t>(number);
     const auto quorum = bench.ask(protocol::DescribeQuorumRequest{.report = kind}, 2);
     const auto cluster = bench.ask(protocol::DescribeClusterRequest{.report = kind}, 0);
@@ -33,9 +33,9 @@ TEST_F(ReportRequestsTest, EachApiHasItsOwnReports) {
       return response.error_code ? error_name(ErrorCode{response.error_code}) : as_text(response.report);
     };
     EXPECT_EQ(outcome(quorum), number == 1 || number == 2 ? "{}" : "INVALID_REQUEST");
-    EXPECT_EQ(outcome(cluster), number >= 3 && number <= 8 ? "{}" : "INVALID_REQUEST");
+    EXPECT_EQ(outcome(cluster), number >= 3 && number <= 11 ? "{}" : "INVALID_REQUEST");
   }
-  EXPECT_EQ(requests.size(), 8u);
+  EXPECT_EQ(requests.size(), 11u);
 }
 
 TEST_F(ReportRequestsTest, HistoryNamesItsPartitionAndReturnsTheError) {

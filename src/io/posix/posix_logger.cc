@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "io/posix/posix_sources.h"
+#include "io/process/recent_lines.h"
 
 namespace moldau::io {
 
@@ -14,6 +15,8 @@ PosixLogger::PosixLogger(Level least, LogStyle style) : style_(style), output_(S
 void PosixLogger::write(Level level, std::string_view component, std::string_view line) {
   const WallMs now = PosixClock().wall_ms();
   std::string text = format_log_line(style_, now, level, component, line);
+  // Lower levels show the contents of requests, and audit lines would crowd out the rest.
+  if (level >= Level::kInfo && component != "audit") remember_log_line(text);
   const std::lock_guard lock(mutex_);
   if (dropped_ > 0)
     text.insert(0,

@@ -1,0 +1,14 @@
+// The reports of nodes that are plain text (protocol/reports.h). UNSUPPORTED_VERSION: the node runs Apache Kafka or an older Moldau.
+#pragma once
+#include "client/cluster.h"
+#include "protocol/reports.h"
+
+namespace moldau::client {
+
+// From the brokers that `cluster` has learnt.
+std::map<BrokerId, Result<std::string>> request_broker_texts(Cluster& cluster, ReportKind kind,
+                                                             Duration limit);
+// From the bootstrap server, which may be a controller.
+Result<std::string> request_node_text(Cluster& cluster, ReportKind kind);
+
+}  // namespace moldau::client
