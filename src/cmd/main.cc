@@ -9,6 +9,7 @@
 #include <new>
 #include <optional>
 
+#include "cli/debug/debug_command.h"
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
@@ -52,6 +53,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cmd::migrate_command());
   clients.push_back(cmd::metadata_command());
   clients.push_back(cmd::tier_command());
+  clients.push_back(cli::debug_command());
   std::ranges::transform(clients, clients.begin(), cmd::with_quorum_recover);
   std::ranges::transform(clients, clients.begin(), cmd::with_topic_restore);
   for (const cli::ClientCommand& command : clients)
