@@ -3,7 +3,7 @@
 # A folder that doesn't exist yet, or that has only headers, becomes an interface library.
 
 # Static where the distribution has such a build.
-foreach(name boost_json boost_url ssl crypto re2 cjose jansson pugixml protobuf)
+foreach(name boost_json boost_url ssl crypto re2 cjose jansson pugixml protobuf yaml)
   find_library(STATIC_${name} NAMES lib${name}.a ${name} REQUIRED)
 endforeach()
 
@@ -24,6 +24,7 @@ set(EXTERNAL_sim_s3 ${STATIC_crypto})
 set(EXTERNAL_object_store_s3 ${STATIC_pugixml} ${STATIC_crypto})
 set(EXTERNAL_registry_protobuf ${STATIC_protobuf})
 set(EXTERNAL_registry_json ${STATIC_re2})
+set(EXTERNAL_cli_apply ${STATIC_yaml})
 set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)

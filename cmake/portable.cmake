@@ -21,6 +21,6 @@ add_executable(moldau_portable EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/packaging/ol
 add_dependencies(moldau_portable ${own_libraries})
 target_link_libraries(moldau_portable PRIVATE -Wl,--start-group ${own_archives} ${static_folder}/libisal.a ${static_folder}/libfmt.a
                       ${absl_archives} -l:libboost_json.a -l:libboost_url.a -l:libz.a -l:libzstd.a -l:liblz4.a -l:libsnappy.a -l:libre2.a
-                      -l:libcjose.a -l:libjansson.a -l:libpugixml.a -l:libprotobuf.a -l:libssl.a -l:libcrypto.a -Wl,--end-group)
+                      -l:libcjose.a -l:libjansson.a -l:libpugixml.a -l:libyaml.a -l:libprotobuf.a -l:libssl.a -l:libcrypto.a -Wl,--end-group)
 target_link_options(moldau_portable PRIVATE -static-libstdc++ -static-libgcc LINKER:--build-id,--gc-sections,-z,relro,-z,now,-z,noexecstack)
 target_link_options(moldau_portable PRIVATE LINKER:--wrap=arc4random,--wrap=_dl_find_object)

@@ -9,6 +9,7 @@
 #include <new>
 #include <optional>
 
+#include "cli/apply/apply_command.h"
 #include "cli/debug/debug_command.h"
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
@@ -53,6 +54,8 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cmd::migrate_command());
   clients.push_back(cmd::metadata_command());
   clients.push_back(cmd::tier_command());
+  clients.push_back(cli::apply_command());
+  clients.push_back(cli::export_command());
   clients.push_back(cli::debug_command());
   std::ranges::transform(clients, clients.begin(), cmd::with_quorum_recover);
   std::ranges::transform(clients, clients.begin(), cmd::with_topic_restore);

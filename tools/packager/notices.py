@@ -7,7 +7,7 @@ from packager.programs import installed_source
 
 LIBRARIES = ("libabsl-dev", "libcjose-dev", "libcli11-dev", "libfmt-dev", "libisal-dev", "libjansson-dev", "liblz4-dev", "libmimalloc-dev",
              "libprotobuf-dev", "libprotozero-dev", "libpugixml-dev", "libre2-dev", "libsnappy-dev", "libssl-dev", "libxxhash-dev", "libzstd-dev",
-             "zlib1g-dev")
+             "libyaml-dev", "zlib1g-dev")
 INTRODUCTION = """\
 The moldau program contains the libraries below, as Debian builds or distributes them.
 It also contains parts of Boost (Boost Software License 1.0) and of GCC's runtime

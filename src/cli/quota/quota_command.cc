@@ -21,24 +21,12 @@ namespace moldau::cli {
 namespace {
 
 constexpr std::array<std::string_view, 3> kEntityTypes = {kQuotaUser, kQuotaClientId, kQuotaIp};
-constexpr std::string_view kDefaultName = "<default>";
 
 struct QuotaOptions {
   QuotaEntity entity;
   std::vector<std::string> arguments;
   bool dry_run = false;
 };
-
-std::string entity_text(const QuotaEntity& entity) {
-  std::vector<std::string> parts;
-  for (const std::string_view type : kEntityTypes) {
-    const auto part = entity.find(type);
-    if (part == entity.end()) continue;
-    parts.push_back(part->second ? fmt::format("{} {}", type, Cell(*part->second).text)
-                                 : fmt::format("the default {}", type));
-  }
-  return fmt::format("{}", fmt::join(parts, " with "));
-}
 
 Status require_entity(const QuotaEntity& entity) {
   if (!entity.empty()) return {};
@@ -62,7 +50,9 @@ void add_quota_row(Table& table, const QuotaEntity& entity, std::string_view key
   std::vector<Cell>& row = table.rows.emplace_back();
   for (const std::string_view type : kEntityTypes) {
     const auto part = entity.find(type);
-    row.push_back(part == entity.end() ? Cell() : part->second ? Cell(*part->second) : Cell(kDefaultName));
+    row.push_back(part == entity.end() ? Cell()
+                  : part->second       ? Cell(*part->second)
+                                       : Cell(kDefaultQuotaName));
   }
   row.emplace_back(key);
   row.emplace_back(value == std::floor(value) ? fmt::format("{:.0f}", value) : fmt::format("{}", value));
@@ -132,13 +122,7 @@ Status set_quotas(Session& session, const QuotaOptions& options) {
   for (const std::string& argument : options.arguments) {
     TRY_ASSIGN(const auto pair, split_pair("the quota", argument));
     const auto [key, text] = pair;
-    TRY(check_key(options.entity, key));
-    double value = 0;
-    const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size())
-      value = key.ends_with("_byte_rate") ? static_cast<double>(parse_size(text).value_or(0)) : 0;
-    if (!std::isfinite(value) || value <= 0)
-      return invalid_request(fmt::format("{}: the value must be a number greater than 0", argument));
+    TRY_ASSIGN(const double value, parse_quota(options.entity, key, text));
     changes.push_back({key, value, false});
   }
   if (const auto user = options.entity.find(kQuotaUser);
@@ -211,6 +195,28 @@ void add_quota_actions(CommandLine& line) {
 }
 
 }  // namespace
+
+std::string entity_text(const QuotaEntity& entity) {
+  std::vector<std::string> parts;
+  for (const std::string_view type : kEntityTypes) {
+    const auto part = entity.find(type);
+    if (part == entity.end()) continue;
+    parts.push_back(part->second ? fmt::format("{} {}", type, Cell(*part->second).text)
+                                 : fmt::format("the default {}", type));
+  }
+  return fmt::format("{}", fmt::join(parts, " with "));
+}
+
+Result<double> parse_quota(const QuotaEntity& entity, std::string_view key, std::string_view text) {
+  TRY(check_key(entity, key));
+  double value = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size())
+    value = key.ends_with("_byte_rate") ? static_cast<double>(parse_size(text).value_or(0)) : 0;
+  if (!std::isfinite(value) || value <= 0)
+    return invalid_request(fmt::format("{}={}: the value must be a number greater than 0", key, text));
+  return value;
+}
 
 ClientCommand quota_command() {
   return {"quota", "list, set and delete the quotas of users, client ids and IP addresses",

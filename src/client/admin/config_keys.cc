@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "config/keys.h"
+#include "config/value.h"
 
 namespace moldau::client {
 namespace {
@@ -62,6 +63,22 @@ bool may_be_secret(ConfigKind kind, std::string_view key) {
   if (kind == ConfigKind::kBrokerLogger) return false;
   const config::Key* known = known_key(kind, key);
   return known == nullptr || known->type == config::Type::kPassword;
+}
+
+bool is_same_value(ConfigKind kind, std::string_view key, std::string_view a, std::string_view b) {
+  using enum config::Type;
+  const config::Key* known = known_key(kind, key);
+  if (!known || config::trim(a) == config::trim(b)) return config::trim(a) == config::trim(b);
+  const auto agree = [&](const auto& parse) { return parse(a) && parse(a) == parse(b); };
+  switch (known->type) {
+    case kList: return config::split_list(a) == config::split_list(b);
+    case kBoolean: return agree(config::parse_boolean);
+    case kDouble: return agree(config::parse_number);
+    case kShort:
+    case kInt:
+    case kLong: return agree(config::parse_integer);
+    default: return false;
+  }
 }
 
 }  // namespace moldau::client

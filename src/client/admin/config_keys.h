@@ -14,4 +14,7 @@ std::optional<std::string> unknown_key_warning(ConfigKind kind, std::string_view
 // True for passwords, and for unknown keys.
 bool may_be_secret(ConfigKind kind, std::string_view key);
 
+// Brokers describe a value in their own spelling, such as 0.5 for 0.50.
+bool is_same_value(ConfigKind kind, std::string_view key, std::string_view a, std::string_view b);
+
 }  // namespace moldau::client

@@ -1,0 +1,54 @@
+// ClusterSpec: topics, configurations, users, ACLs and quotas, as a file declares them or a cluster has them
+// (docs/operate/apply.md). No I/O.
+#pragma once
+#include "cli/client_names.h"
+#include "cli/report.h"
+#include "client/access/acls.h"
+#include "client/access/quotas.h"
+#include "client/access/users.h"
+#include "client/admin/configs.h"
+
+namespace moldau::cli {
+
+// Each `line` is that of the file; 0 for what a cluster has.
+struct ClusterSpec {
+  struct Setting {
+    std::optional<std::string> value;  // none: the cluster hides it
+    size_t line = 0;
+  };
+  using ResourceName = std::pair<ConfigKind, std::string>;  // an empty name: all brokers
+  struct Resource {
+    size_t line = 0;
+    int32_t partitions = -1, replication_factor = -1;  // of a topic; -1: not given
+    std::map<std::string, Setting> config{};
+    bool is_new = false;  // a topic that has to be created
+  };
+  struct User {
+    size_t line = 0;
+    Credentials credentials{};  // 0 iterations: not given
+    std::string password_file{}, password_variable{};
+  };
+  struct Quota {
+    size_t line = 0;
+    StoredQuotas::mapped_type values{};
+  };
+
+  std::map<ResourceName, Resource> resources;
+  std::map<std::string, User> users;
+  std::map<StandardAcl, size_t> acls;  // with their lines
+  std::map<QuotaEntity, Quota> quotas;
+};
+
+std::string resource_text(const ClusterSpec::ResourceName& name);  // "topic orders"
+
+struct SpecChanges {
+  ClusterSpec missing;  // the part of the file that the cluster lacks
+  Table table{"changes", {"action", "resource", "key", "old", "new"}, {}};
+  std::vector<Error> errors;  // differences that `apply` cannot remove
+  int64_t kept_passwords = 0;
+};
+
+// No client can read a password back, so one that exists counts as equal unless `replaces_passwords` is set.
+SpecChanges compare_specs(const ClusterSpec& wanted, const ClusterSpec& present, bool replaces_passwords);
+
+}  // namespace moldau::cli

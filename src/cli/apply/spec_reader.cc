@@ -1,0 +1,153 @@
+#include "cli/apply/spec_reader.h"
+
+#include <fmt/format.h>
+
+#include "cli/apply/yaml_tree.h"
+#include "client/admin/overview.h"
+#include "client/admin/reassignments.h"
+#include "client/topics.h"
+#include "protocol/messages/list_config_resources.h"
+
+namespace moldau::cli {
+namespace {
+
+class SpecReader {
+ public:
+  SpecReader(Cluster& cluster, const ClusterSpec& wanted) : cluster_(cluster), wanted_(wanted) {}
+
+  Status add_topics(const std::vector<TopicInfo>& topics) {
+    const auto factors = replication_factors(cluster_, topics, {});
+    for (const TopicInfo& topic : topics) {
+      const ClusterSpec::ResourceName name{ConfigKind::kTopic, topic.name};
+      // For an invalid name, the creation has the better message.
+      if (topic.error == ErrorCode::kUnknownTopicOrPartition ||
+          topic.error == ErrorCode::kInvalidTopicException)
+        continue;
+      if (topic.error != ErrorCode::kNone) return failure(name, no_topic(topic));
+      spec.resources[name] = {0, static_cast<int32_t>(topic.partitions.size()),
+                              static_cast<int32_t>(factors.at(topic.name))};
+    }
+    return {};
+  }
+
+  // Of the resources that it has.
+  Status add_configs() {
+    constexpr size_t kResourcesPerRequest = 500;
+    for (auto next = spec.resources.begin(); next != spec.resources.end();) {
+      std::vector<ConfigResource> some;
+      for (auto at = next; at != spec.resources.end() && some.size() < kResourcesPerRequest; ++at)
+        some.push_back({at->first.first, at->first.second});
+      TRY_ASSIGN(const auto described, describe_configs(cluster_, some));
+      for (const ResourceConfigs& configs : described) {
+        auto& [name, resource] = *next++;
+        if (configs.error) return failure(name, *configs.error);
+        for (const ConfigEntry& entry : configs.entries)
+          if (entry.source == own_source(name)) resource.config[entry.name] = {entry.value};
+      }
+    }
+    return {};
+  }
+
+  Status add_named_configs() {
+    const protocol::ListConfigResourcesRequest request{
+        {std::to_underlying(ConfigKind::kGroup), std::to_underlying(ConfigKind::kClientMetrics)}};
+    TRY_ASSIGN(const auto reply, cluster_.ask(request, {1, 1}));
+    if (reply->error_code != 0)
+      return std::unexpected(answer_error("the configured groups", reply->error_code));
+    for (const auto& each : reply->config_resources)
+      spec.resources[{ConfigKind{each.resource_type}, std::string(each.resource_name)}] = {};
+    return {};
+  }
+
+  Status add_users() {
+    TRY_ASSIGN(const Users users, find_users(cluster_, {}));
+    for (const auto& [name, credentials] : users) spec.users[name].credentials = credentials;
+    return {};
+  }
+
+  Status add_acls() {
+    TRY_ASSIGN(const AclSet acls, find_acls(cluster_, {AclFilter()}));
+    for (const StandardAcl& acl : acls) spec.acls[acl] = 0;
+    return {};
+  }
+
+  Status add_quotas() {
+    TRY_ASSIGN(const StoredQuotas quotas, read_quotas(cluster_, {}));
+    for (const auto& [entity, values] : quotas) spec.quotas[entity].values = values;
+    return {};
+  }
+
+  ClusterSpec spec;
+
+ private:
+  static config::Source own_source(const ClusterSpec::ResourceName& name) {
+    using enum config::Source;
+    switch (name.first) {
+      case ConfigKind::kTopic: return kTopic;
+      case ConfigKind::kGroup: return kGroup;
+      case ConfigKind::kClientMetrics: return kClientMetrics;
+      default: return name.second.empty() ? kDynamicDefaultBroker : kDynamicBroker;
+    }
+  }
+
+  std::unexpected<Error> failure(const ClusterSpec::ResourceName& name, Error error) const {
+    if (name.second.empty()) error.message.insert(0, resource_text(name));
+    if (const auto at = wanted_.resources.find(name); at != wanted_.resources.end())
+      error.message = error_at_line(at->second.line, error.message).error().message;
+    return std::unexpected(std::move(error));
+  }
+
+  Cluster& cluster_;
+  const ClusterSpec& wanted_;
+};
+
+}  // namespace
+
+Result<ClusterSpec> read_counterpart(Cluster& cluster, const ClusterSpec& wanted) {
+  SpecReader reader(cluster, wanted);
+  std::vector<std::string> names;
+  for (const auto& [name, resource] : wanted.resources) {
+    if (name.first == ConfigKind::kTopic)
+      names.push_back(name.second);
+    else
+      reader.spec.resources[name] = {};
+  }
+  if (!names.empty()) {
+    TRY_ASSIGN(const auto topics, named_topics(cluster, names));
+    TRY(reader.add_topics(topics));
+  }
+  TRY(reader.add_configs());
+  if (!wanted.users.empty()) TRY(reader.add_users());
+  if (!wanted.acls.empty()) TRY(reader.add_acls());
+  if (!wanted.quotas.empty()) TRY(reader.add_quotas());
+  return std::move(reader.spec);
+}
+
+Result<ClusterSpec> read_whole_spec(Cluster& cluster, std::vector<std::string>& warnings) {
+  const ClusterSpec no_file;
+  SpecReader reader(cluster, no_file);
+  TRY_ASSIGN(auto topics, all_topics(cluster));
+  std::erase_if(
+      topics, [](const TopicInfo& topic) { return topic.internal || topic.name == "__remote_log_metadata"; });
+  TRY(reader.add_topics(topics));
+  reader.spec.resources[{ConfigKind::kBroker, ""}] = {};
+  TRY_ASSIGN(const auto described, describe_cluster(cluster, "the cluster"));
+  for (const auto& broker : described->brokers) {
+    if (broker.is_fenced)
+      warnings.push_back(
+          fmt::format("left out the own configuration of broker {}: it is fenced", broker.broker_id));
+    else
+      reader.spec.resources[{ConfigKind::kBroker, std::to_string(broker.broker_id)}] = {};
+  }
+  const Status listed = reader.add_named_configs();
+  if (!listed && listed.error().code != ErrorCode::kUnsupportedVersion) TRY(listed);
+  if (!listed) warnings.emplace_back("left out groups and client-metrics: this cluster cannot list them");
+  TRY(reader.add_configs());
+  TRY(reader.add_users());
+  if (const Status acls = reader.add_acls(); !acls && acls.error().code != ErrorCode::kSecurityDisabled)
+    TRY(acls);
+  TRY(reader.add_quotas());
+  return std::move(reader.spec);
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,188 @@
+#include "cli/apply/spec_writer.h"
+
+#include <algorithm>
+
+#include "cli/apply/yaml_tree.h"
+#include "cli/quota/quota_command.h"
+#include "protocol/messages/create_partitions.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/incremental_alter_configs.h"
+
+namespace moldau::cli {
+namespace {
+
+class SpecWriter {
+ public:
+  // Without passwords, it only validates.
+  SpecWriter(Cluster& cluster, const ClusterSpec& spec, const Passwords* passwords)
+      : cluster_(cluster), spec_(spec), passwords_(passwords) {}
+
+  // Defaults come before the topics that use them, and topics before the groups that name them. Users and ACLs come last,
+  // because they may lock this client out.
+  std::vector<Error> run() {
+    using Self = SpecWriter;
+    for (const auto step : {&Self::configure_brokers, &Self::create_topics, &Self::add_partitions,
+                            &Self::configure_others, &Self::set_quotas, &Self::grant_access}) {
+      const Status done = (this->*step)();
+      if (!done) errors_.push_back(done.error());
+      if (!done || (passwords_ && !errors_.empty())) break;
+    }
+    return std::move(errors_);
+  }
+
+ private:
+  using Entry = decltype(ClusterSpec::resources)::value_type;
+  using Batch = std::vector<const Entry*>;
+  static constexpr size_t kRecordsPerRequest = 2000;  // a controller refuses 10,000
+
+  std::vector<Batch> batches(bool (*is_chosen)(const Entry&)) const {
+    constexpr int32_t kPresumedPartitions = 50;
+    std::vector<Batch> all;
+    size_t records = kRecordsPerRequest;
+    for (const Entry& entry : spec_.resources) {
+      if (!is_chosen(entry)) continue;
+      const int32_t partitions = entry.second.partitions > 0 ? entry.second.partitions : kPresumedPartitions;
+      const size_t more = 1 + entry.second.config.size() + static_cast<size_t>(partitions);
+      records += more;
+      if (records > kRecordsPerRequest) all.emplace_back(), records = more;
+      all.back().push_back(&entry);
+    }
+    return all;
+  }
+
+  void note(size_t line, const Status& status) {
+    if (!status) errors_.push_back(error_at_line(line, status.error().message).error());
+  }
+
+  // At the line of the longest key that the message names, or else at that of the resource.
+  void note(ConfigKind kind, std::string_view name, const auto& result) {
+    const auto at = spec_.resources.find({kind, std::string(name)});
+    if (result.error_code == 0 || at == spec_.resources.end()) return;
+    std::pair<size_t, size_t> best{0, at->second.line};
+    for (const auto& [key, setting] : at->second.config)
+      if (result.error_message.value_or("").contains(key)) best = std::max(best, {key.size(), setting.line});
+    note(best.second,
+         std::unexpected(answer_error(resource_text(at->first), result.error_code, result.error_message)));
+  }
+
+  // A broker must get the request for its own configuration.
+  Status configure(const Batch& batch) {
+    protocol::IncrementalAlterConfigsRequest request{.validate_only = !passwords_};
+    for (const Entry* entry : batch) {
+      request.resources.push_back({std::to_underlying(entry->first.first), entry->first.second, {}});
+      for (const auto& [key, setting] : entry->second.config)
+        request.resources.back().configs.push_back(
+            {key, std::to_underlying(config::Operation::kSet), setting.value});
+    }
+    TRY_ASSIGN(const auto broker, broker_of({batch.front()->first.first, batch.front()->first.second}));
+    TRY_ASSIGN(const auto reply, broker ? cluster_.ask_broker(*broker, request) : cluster_.ask(request));
+    for (const auto& result : reply->responses)
+      note(ConfigKind{result.resource_type}, result.resource_name, result);
+    return {};
+  }
+
+  Status configure_brokers() {
+    for (const Entry& entry : spec_.resources)
+      if (entry.first.first == ConfigKind::kBroker) TRY(configure({&entry}));
+    return {};
+  }
+
+  Status configure_others() {
+    const auto is_chosen = [](const Entry& e) {
+      return e.first.first != ConfigKind::kBroker && !e.second.is_new && !e.second.config.empty();
+    };
+    for (const Batch& batch : batches(is_chosen)) TRY(configure(batch));
+    return {};
+  }
+
+  Status create_topics() {
+    for (const Batch& batch : batches([](const Entry& e) { return e.second.is_new; })) {
+      protocol::CreateTopicsRequest request{.timeout_ms = cluster_.timeout_ms(),
+                                            .validate_only = !passwords_};
+      for (const Entry* entry : batch) {
+        const ClusterSpec::Resource& topic = entry->second;
+        request.topics.push_back(
+            {entry->first.second, topic.partitions, static_cast<int16_t>(topic.replication_factor)});
+        for (const auto& [key, setting] : topic.config)
+          request.topics.back().configs.push_back({key, setting.value});
+      }
+      TRY_ASSIGN(const auto reply, cluster_.ask(request));
+      for (const auto& result : reply->topics) note(ConfigKind::kTopic, result.name, result);
+    }
+    return {};
+  }
+
+  Status add_partitions() {
+    for (const Batch& batch :
+         batches([](const Entry& e) { return !e.second.is_new && e.second.partitions > 0; })) {
+      protocol::CreatePartitionsRequest request{.timeout_ms = cluster_.timeout_ms(),
+                                                .validate_only = !passwords_};
+      for (const Entry* entry : batch)
+        request.topics.push_back({entry->first.second, entry->second.partitions, std::nullopt});
+      TRY_ASSIGN(const auto reply, cluster_.ask(request));
+      for (const auto& result : reply->results) note(ConfigKind::kTopic, result.name, result);
+    }
+    return {};
+  }
+
+  Status set_quotas() {
+    for (const auto& [entity, quota] : spec_.quotas) {
+      QuotaChange change{entity, {}, !passwords_};
+      for (const auto& [key, value] : quota.values) change.operations.push_back({key, value, false});
+      const Status done = change_quotas(cluster_, change, entity_text(entity));
+      note(quota.line, done);
+      if (!done && done.error().code != ErrorCode::kInvalidRequest) break;
+    }
+    return {};
+  }
+
+  // The requests for users and ACLs cannot be validated, but their permission can.
+  Status check_may_grant() {
+    TRY_ASSIGN(const auto reply,
+               cluster_.ask(protocol::DescribeClusterRequest{.include_cluster_authorized_operations = true}));
+    if (reply->error_code != 0)
+      return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
+    if ((reply->cluster_authorized_operations &
+         (1 << std::to_underlying(authorizer::AclOperation::kAlter))) != 0)
+      return {};
+    return error_at_line(spec_.users.empty() ? spec_.acls.begin()->second : spec_.users.begin()->second.line,
+                         "users and ACLs need the permission Alter on the cluster");
+  }
+
+  Status grant_access() {
+    if (spec_.users.empty() && spec_.acls.empty()) return {};
+    if (!passwords_) return check_may_grant();
+    for (const auto& [name, user] : spec_.users)
+      for (const auto& [mechanism, iterations] : user.credentials)
+        TRY(set_credential(cluster_, name, mechanism, passwords_->at(name), iterations));
+    std::vector<StandardAcl> acls;
+    acls.reserve(spec_.acls.size());
+    for (const auto& entry : spec_.acls) acls.push_back(entry.first);
+    // Denials first, so that an interruption leaves nobody with more than the file allows.
+    std::ranges::stable_sort(acls, {}, &StandardAcl::permission_type);
+    for (auto next = acls.begin(); next != acls.end() && errors_.empty();) {
+      const auto end = next + std::min<ptrdiff_t>(acls.end() - next, kRecordsPerRequest);
+      TRY_ASSIGN(AclChanges changes, create_acls(cluster_, {std::exchange(next, end), end}));
+      errors_ = std::move(changes.failures);
+    }
+    return {};
+  }
+
+  Cluster& cluster_;
+  const ClusterSpec& spec_;
+  const Passwords* passwords_;
+  std::vector<Error> errors_;
+};
+
+}  // namespace
+
+std::vector<Error> validate_spec(Cluster& cluster, const ClusterSpec& missing) {
+  return SpecWriter(cluster, missing, nullptr).run();
+}
+
+std::vector<Error> write_spec(Cluster& cluster, const ClusterSpec& missing, const Passwords& passwords) {
+  return SpecWriter(cluster, missing, &passwords).run();
+}
+
+}  // namespace moldau::cli
