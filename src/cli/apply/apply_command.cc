@@ -45,6 +45,7 @@ class FileApplier {
       TRY(report(write_spec(cluster_, changes.missing, passwords), ErrorCode::kInvalidConfig,
                  "a part of the file may have been applied; run the command again for the rest"));
       await(changes.missing);
+      await_other_brokers(changes.missing);
     }
     show(changes);
     return {};
@@ -106,6 +107,25 @@ class FileApplier {
       if ((left.table.rows.empty() && left.errors.empty()) ||
           !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the changes"))
         return;
+    }
+  }
+
+  // A client may ask any broker first. Brokers learn of topics in the order of their creation.
+  void await_other_brokers(const ClusterSpec& written) {
+    protocol::MetadataRequest request{.allow_auto_topic_creation = false};
+    for (const auto& [name, topic] : written.resources)
+      if (topic.is_new) request.topics.emplace().emplace_back().name = name.second;
+    if (!request.topics || request.topics->empty()) return;
+    Retry retry(cluster_, cluster_.short_timeout());
+    for (const auto& entry : cluster_.brokers()) {
+      const auto lacks_topic = [&] {
+        const auto reply = cluster_.ask_broker(entry.first, request, cluster_.short_timeout());
+        return reply && !reply->message.topics.empty() &&
+               ErrorCode{reply->message.topics.front().error_code} == ErrorCode::kUnknownTopicOrPartition;
+      };
+      while (lacks_topic() &&
+             retry.again(ErrorCode::kUnknownTopicOrPartition, "all brokers to learn of the topics"))
+        continue;
     }
   }
 

@@ -1,5 +1,6 @@
 #include "cli/run/run_command.h"
 
+#include <fcntl.h>
 #include <sys/wait.h>
 
 #include <CLI/CLI.hpp>
@@ -28,6 +29,7 @@ struct RunOptions {
   int nodes = 1;
   bool keep = false;
   std::vector<std::string> topics, overrides, command;
+  std::string file;
 };
 
 void add_run_options(CLI::App& app, RunOptions& options) {
@@ -36,6 +38,9 @@ void add_run_options(CLI::App& app, RunOptions& options) {
                  "addresses as a line of JSON, and end with the parent process");
   app.add_option("--topic", options.topics, "a topic to create, as NAME or NAME:PARTITIONS; may be repeated")
       ->allow_extra_args(false);
+  app.add_option("--apply", options.file, "a file for `moldau apply`, with topics, configurations and more")
+      ->type_name("FILE")
+      ->check(CLI::ExistingFile.description(""));
   app.add_option("--nodes", options.nodes,
                  "the number of nodes; `moldau playground kill 2` and its like control them")
       ->check(CLI::IsMember({1, playground::kNodeCount}))
@@ -57,6 +62,7 @@ class TestRun {
     TRY(supervisor.start_nodes());
     repeat_warnings_about_overrides();
     TRY(create_topics(supervisor));
+    if (!options_.file.empty()) TRY(apply_file(supervisor));
     if (supervisor.stop_signal() != 0) return kSignalCodeBase + supervisor.stop_signal();
     if (!options_.command.empty()) return serve_command(supervisor);
     print(out_, Format::kJson, describe_nodes(supervisor.snapshot(), folder_.path()));
@@ -117,6 +123,19 @@ class TestRun {
     }
   }
 
+  // Unlike the other clients, this one has the caller's directory and variables, and prints its errors.
+  Status apply_file(Supervisor& supervisor) const {
+    playground::ChildProcess command;
+    TRY(command.start({setup_.program, "apply", "--timeout=60",
+                       "--bootstrap-server=" + bootstrap_servers(setup_.ports), "--", options_.file},
+                      [] {
+                        const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+                        return nowhere >= 0 && ::dup2(nowhere, STDOUT_FILENO) >= 0;
+                      }));
+    if (exit_code_of(supervisor, command) == kDone) return {};
+    return fail(ErrorCode::kInvalidConfig, options_.file + " was not applied");
+  }
+
   Result<int> serve_command(Supervisor& supervisor) {
     playground::ChildProcess command;
     TRY(command.start(options_.command, [this] {
@@ -125,6 +144,10 @@ class TestRun {
              ::setenv("KAFKA_BOOTSTRAP_SERVERS", bootstrap_servers(setup_.ports).c_str(), 1) == 0 &&
              ::setenv(playground::kRunFolderVariable, folder_.path().c_str(), 1) == 0;
     }));
+    return exit_code_of(supervisor, command);
+  }
+
+  static int exit_code_of(Supervisor& supervisor, playground::ChildProcess& command) {
     int status = 0;
     const auto has_ended = [&] {
       status = command.update().value_or(0);
