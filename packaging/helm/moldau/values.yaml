@@ -22,6 +22,10 @@ config: {}
 # min.insync.replicas in `config` counts only at the first start. To change it later, run `moldau config alter` and repeat the value here.
 appliedMinInsyncReplicas: 0
 
+# Topics, users, ACLs and quotas in the format of `moldau apply`, here or with --set-file apply=cluster.yaml. A job applies them
+# after each installation and upgrade, and removes nothing. It takes passwords from the three values below.
+apply:
+
 # The container's `env` and `envFrom`. KAFKA_* variables override `config`.
 extraEnv: []
 extraEnvFrom: []

@@ -36,7 +36,7 @@ def command_of(pod):
 
 def mount_volumes(machine, pod, objects, secrets):
     mounts = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"]}
-    secrets = secrets | {"moldau": objects.get(("Secret", "moldau"), {}).get("stringData")}
+    secrets = secrets | {name: item["stringData"] for (kind, name), item in objects.items() if kind == "Secret"}
     for volume in pod["volumes"]:
         mount = mounts[volume["name"]]
         machine.path(mount).mkdir(parents=True, exist_ok=True)

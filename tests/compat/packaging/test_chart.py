@@ -4,8 +4,9 @@ import contextlib
 import ssl
 
 import pytest
+import yaml
 from compat.packaging.api_server import ApiServer, Release
-from compat.packaging.chart import CHART, command_of, helm, render_chart, rendered_objects, start_pods
+from compat.packaging.chart import CHART, command_of, helm, mount_volumes, render_chart, rendered_objects, start_pods
 from compat.packaging.logins import is_served
 from harness import ROOT, network, released, sasl
 from harness.certificates import Authority
@@ -184,3 +185,20 @@ def test_separate_controllers_outside_clients_and_certificate_renewal(context, p
     listeners = [(hosts[0], 9092), (hosts[0], 9095), (hosts[1], 9094), (hosts[2], 9093)]
     wait_until(lambda: all(ssl.get_server_certificate(address) == new.certificate.read_text() for address in listeners), 60, "the new certificate")
     wait_until(lambda: all(pod.run("wget", "-qO-", "http://127.0.0.1:9404/health", check=False).returncode == 0 for pod in pods), 60, "health")
+
+
+@pytest.mark.parametrize("security", [{}, SECURED])
+def test_a_job_applies_topics_and_users(context, release, pod_network, security):
+    authority = Authority(context.folder / "ca")
+    own = authority.issue("node", "/CN=node", "DNS:*.moldau-nodes.space.svc.cluster.local")
+    files = {"tls.key": own.key, "tls.crt": own.certificate, "ca.crt": authority.certificate}
+    secrets = {"tls": {name: path.read_text() for name, path in files.items()}, "users": {"node": 'a\\"b', "admin": "a"}, "shop": {"password": "b"}}
+    wanted = {"topics": {"orders": {"config": {"retention.ms": 604800000}}}, "users": {"shop": {"password-file": "/etc/kafka/secrets/shop/password"}}}
+    values = security | {"replicas": 1, "controllers": 1, "extraSecrets": ["shop"], "apply": wanted if security else yaml.dump(wanted)}
+    objects = rendered_objects(context.folder, values)
+    job = objects["Job", "moldau-apply"]["spec"]["template"]["spec"]
+    assert release.call("POST", "pods", {"metadata": {"name": "apply"}, "spec": job})["status"]["phase"] == "Pending"
+    (pod,) = start_pods(context.folder, pod_network, values, secrets)
+    mount_volumes(pod, job, objects, secrets)
+    first, second = (pod.run(*command_of(job)).stdout for _ in range(2))
+    assert "604800000" in first and "topic orders" not in second and "user shop" in second
