@@ -4,7 +4,7 @@ include(GNUInstallDirs)
 install(TARGETS moldau)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES packaging/server.properties packaging/moldau.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(FILES packaging/prometheus-alerts.yml packaging/grafana-dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/moldau)
+install(FILES packaging/prometheus-alerts.yml packaging/prometheus-aliases.yml packaging/grafana-dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/moldau)
 
 # Made from the program's own output, so that they cannot go stale.
 install(CODE "

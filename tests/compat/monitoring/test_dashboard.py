@@ -1,5 +1,6 @@
 """The series of ISR changes, lag and errors, and the shipped Grafana dashboard."""
 import json
+import re
 import subprocess
 
 import pytest
@@ -49,10 +50,13 @@ def test_every_query_of_the_dashboard_has_data_in_prometheus(context, cluster):
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
     targets = [f"127.0.0.1:{node.admin_port}" for node in cluster.nodes.values()]
     config, address = context.folder / "prometheus.yml", f"127.0.0.1:{free_port()}"
-    config.write_text(json.dumps({"scrape_configs": [{"job_name": "shop", "scrape_interval": "1s", "static_configs": [{"targets": targets}]}]}))
+    aliases = ROOT / "packaging/prometheus-aliases.yml"
+    config.write_text(json.dumps({"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(aliases)],
+                                  "scrape_configs": [{"job_name": "shop", "static_configs": [{"targets": targets}]}]}))
     panels = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())["panels"]
     queries = [target["expr"].replace("$job", "shop").replace("$__rate_interval", "1m") for panel in panels for target in panel["targets"]]
     assert queries
+    queries += re.findall(r"record: (\w+)", aliases.read_text())
     with subprocess.Popen([prometheus_program("prometheus"), f"--config.file={config}", f"--web.listen-address={address}",
                            f"--storage.tsdb.path={context.folder}/series"]) as server:
         try:
