@@ -40,6 +40,21 @@ paths:
       responses:
         "200": {description: The cluster, content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /cluster/configs:
+    get:
+      operationId: getClusterConfigs
+      summary: The dynamic defaults of all brokers, by key. A key that is not set has its built-in default, which a broker's file may override.
+      responses:
+        "200": {description: The configuration, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    patch:
+      operationId: alterClusterConfigs
+      summary: Set or delete dynamic defaults of all brokers.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
   /health:
     get:
       operationId: getHealth
@@ -865,13 +880,19 @@ components:
           type: array
           items:
             type: object
-            required: [name, value, source, sensitive, read_only, documentation, synonyms]
+            required: [name, value, source, sensitive, read_only, removable, documentation, synonyms]
             properties:
               name: {type: string}
               value: {type: [string, "null"]}
               source: {type: string, description: "As Kafka's tools name it, such as DYNAMIC_TOPIC_CONFIG."}
               sensitive: {type: boolean}
               read_only: {type: boolean}
+              read_only_reason:
+                description: |
+                  `restart`: only the broker's file can set the key. `cluster`, `broker`, `listener`: it can be set only at that level.
+                  `unsupported`: Moldau accepts only its default.
+                enum: [restart, cluster, broker, listener, unsupported]
+              removable: {type: boolean, description: "The value is set on this resource, and can be deleted."}
               documentation: {type: [string, "null"]}
               synonyms:
                 description: Each place that gives the key a value, the one in effect first.

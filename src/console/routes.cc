@@ -15,6 +15,8 @@ constexpr Route kRoutes[] = {
     {"POST", "/session"},
     {"DELETE", "/session"},
     {"GET", "/cluster", get_cluster},
+    {"GET", "/cluster/configs", get_cluster_configs},
+    {"PATCH", "/cluster/configs", alter_cluster_configs, kRestricted},
     {"GET", "/health", get_health},
     {"GET", "/traffic", get_traffic},
     {"GET", "/traffic/history", get_traffic_history},

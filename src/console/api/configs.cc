@@ -3,10 +3,14 @@
 #include <algorithm>
 
 #include "client/admin/configs.h"
+#include "config/documentation.h"
+#include "console/api/config_edits.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
+#include "metadata/cluster_image.h"
+#include "metadata/features.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::console {
@@ -17,10 +21,10 @@ constexpr int8_t kSetConfigKey = 0, kDeleteConfigKey = 1;  // operations of Incr
 Error config_error(std::string_view action, const client::ConfigResource& resource, ErrorCode code,
                    std::optional<std::string_view> message = std::nullopt) {
   if (resource.kind == client::ConfigKind::kTopic) return topic_error(action, resource.name, code, message);
+  const std::string subject = resource.name.empty() ? "the cluster" : "broker " + resource.name;
   if (code == ErrorCode::kClusterAuthorizationFailed)
-    return {code, fmt::format("You may not {} broker {}.", action, resource.name)};
-  return {code, fmt::format("Could not {} broker {}: {}", action, resource.name,
-                            message.value_or(error_name(code)))};
+    return {code, fmt::format("You may not {} {}.", action, subject)};
+  return {code, fmt::format("Could not {} {}: {}", action, subject, message.value_or(error_name(code)))};
 }
 
 Result<std::vector<client::ConfigEntry>> config_entries_of(client::Cluster& cluster,
@@ -44,17 +48,21 @@ json::Object config_entry_to_json(const client::ConfigEntry& entry) {
           {"source", client::source_name(entry.source)},
           {"sensitive", entry.sensitive},
           {"read_only", entry.read_only},
+          {"removable", entry.source == config::Source::kTopic},
           {"documentation", json::or_null(entry.documentation)},
           {"synonyms", std::move(synonyms)}};
+}
+
+config::Source own_config_source(const client::ConfigResource& resource) {
+  if (resource.kind == client::ConfigKind::kTopic) return config::Source::kTopic;
+  return resource.name.empty() ? config::Source::kDynamicDefaultBroker : config::Source::kDynamicBroker;
 }
 
 std::optional<std::string_view> own_config_value(const client::ConfigResource& resource,
                                                  const std::vector<client::ConfigEntry>& entries,
                                                  std::string_view key) {
   const auto entry = std::ranges::find(entries, key, &client::ConfigEntry::name);
-  const auto own =
-      resource.kind == client::ConfigKind::kTopic ? config::Source::kTopic : config::Source::kDynamicBroker;
-  if (entry == entries.end() || entry->source != own) return std::nullopt;
+  if (entry == entries.end() || entry->source != own_config_source(resource)) return std::nullopt;
   return entry->value;
 }
 
@@ -86,10 +94,43 @@ Status send_config_change(client::Cluster& cluster, const client::ConfigResource
       config_error("configure", resource, ErrorCode{result.error_code}, result.error_message));
 }
 
-Result<json::Object> get_configs_of(const Call& call, const client::ConfigResource& resource) {
-  TRY_ASSIGN(const auto entries, config_entries_of(call.cluster, resource, true));
+// DescribeConfigs lists only the cluster's defaults that are set.
+void add_unset_defaults(std::vector<client::ConfigEntry>& entries, const EditScope& scope) {
+  for (const config::Key& key : config::broker_keys()) {
+    if (key.effect == config::Effect::kNone || read_only_reason(key, scope) ||
+        std::ranges::find(entries, key.name, &client::ConfigEntry::name) != entries.end())
+      continue;
+    client::ConfigEntry& entry = entries.emplace_back();
+    entry.name = key.name;
+    entry.value = key.default_value;
+    entry.source = config::Source::kDefault;
+    entry.sensitive = key.type == config::Type::kPassword;
+    entry.documentation = config::documentation(key);
+  }
+  std::ranges::sort(entries, {}, &client::ConfigEntry::name);
+}
+
+// Without a broker: the cluster's defaults.
+Result<json::Object> get_broker_keys(const Call& call, std::optional<BrokerId> broker) {
+  const client::ConfigResource resource{client::ConfigKind::kBroker,
+                                        broker ? std::to_string(broker->value) : ""};
+  TRY_ASSIGN(auto entries, config_entries_of(call.cluster, resource, true));
+  const BrokerRegistration* registered = broker ? call.image.broker(*broker) : nullptr;
+  const EditScope scope{.is_one_broker = broker.has_value(),
+                        .runs_moldau = !registered || registered->features.contains(kMoldauFeature),
+                        .has_elr = call.image.feature_level(kEligibleLeaderReplicasFeature) > 0};
+  if (!broker) add_unset_defaults(entries, scope);
   json::Array configs;
-  for (const client::ConfigEntry& entry : entries) configs.push_back(config_entry_to_json(entry));
+  for (const client::ConfigEntry& entry : entries) {
+    json::Object shown = config_entry_to_json(entry);
+    const config::Key* key = config::find(config::broker_keys(), entry.name);
+    if (const auto reason = key ? read_only_reason(*key, scope) : std::nullopt) {
+      shown["read_only"] = true;
+      shown["read_only_reason"] = *reason;
+    }
+    shown["removable"] = entry.source == own_config_source(resource) && is_removable(entry.name, scope);
+    configs.push_back(std::move(shown));
+  }
   return json::Object{{"configs", std::move(configs)}};
 }
 
@@ -114,7 +155,10 @@ Result<json::Object> alter_configs_of(const Call& call, const client::ConfigReso
 
 Result<json::Object> get_topic_configs(const Call& call) {
   TRY_ASSIGN(const std::string topic, topic_parameter(call));
-  return get_configs_of(call, {client::ConfigKind::kTopic, topic});
+  TRY_ASSIGN(const auto entries, config_entries_of(call.cluster, {client::ConfigKind::kTopic, topic}, true));
+  json::Array configs;
+  for (const client::ConfigEntry& entry : entries) configs.push_back(config_entry_to_json(entry));
+  return json::Object{{"configs", std::move(configs)}};
 }
 
 Result<json::Object> alter_topic_configs(const Call& call) {
@@ -124,12 +168,20 @@ Result<json::Object> alter_topic_configs(const Call& call) {
 
 Result<json::Object> get_broker_configs(const Call& call) {
   TRY_ASSIGN(const BrokerId broker, unfenced_broker_of_call(call));
-  return get_configs_of(call, {client::ConfigKind::kBroker, std::to_string(broker.value)});
+  return get_broker_keys(call, broker);
 }
 
 Result<json::Object> alter_broker_configs(const Call& call) {
   TRY_ASSIGN(const BrokerId broker, unfenced_broker_of_call(call));
   return alter_configs_of(call, {client::ConfigKind::kBroker, std::to_string(broker.value)});
+}
+
+Result<json::Object> get_cluster_configs(const Call& call) {
+  return get_broker_keys(call, std::nullopt);
+}
+
+Result<json::Object> alter_cluster_configs(const Call& call) {
+  return alter_configs_of(call, {client::ConfigKind::kBroker, ""});
 }
 
 }  // namespace moldau::console

@@ -29,6 +29,8 @@ Result<json::Object> get_topic_configs(const Call& call);
 Result<json::Object> alter_topic_configs(const Call& call);
 Result<json::Object> get_broker_configs(const Call& call);
 Result<json::Object> alter_broker_configs(const Call& call);
+Result<json::Object> get_cluster_configs(const Call& call);
+Result<json::Object> alter_cluster_configs(const Call& call);
 
 // records/records.cc
 Result<json::Object> read_records(const Call& call);
