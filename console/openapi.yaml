@@ -204,6 +204,30 @@ paths:
       responses:
         "200": {description: The decision, content: {application/json: {schema: {$ref: "#/components/schemas/Decision"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /cluster/permissions:
+    get:
+      operationId: getClusterPermissions
+      summary: The operations on the cluster that the ACLs deny the user.
+      responses:
+        "200": {description: The operations, content: {application/json: {schema: {$ref: "#/components/schemas/Permissions"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/permissions:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    get:
+      operationId: getTopicPermissions
+      summary: The operations on the topic that the ACLs deny the user.
+      responses:
+        "200": {description: The operations, content: {application/json: {schema: {$ref: "#/components/schemas/Permissions"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /group/permissions:
+    get:
+      operationId: getGroupPermissions
+      summary: The operations on the group that the ACLs deny the user.
+      parameters:
+        - {$ref: "#/components/parameters/group"}
+      responses:
+        "200": {description: The operations, content: {application/json: {schema: {$ref: "#/components/schemas/Permissions"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /quotas:
     get:
       operationId: listQuotas
@@ -872,6 +896,14 @@ components:
       required: [count]
       properties:
         count: {type: integer, description: The new total.}
+    Permissions:
+      type: object
+      required: [denied]
+      properties:
+        denied:
+          description: Other operations may be denied too. Without DESCRIBE, the rights on configurations are unknown.
+          type: array
+          items: {enum: [READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS]}
     ConfigList:
       type: object
       required: [configs]

@@ -15,6 +15,11 @@ Result<json::Object> create_acls(const Call& call);
 Result<json::Object> delete_acls(const Call& call);
 Result<json::Object> check_access(const Call& call);
 
+// permissions.cc
+Result<json::Object> get_cluster_permissions(const Call& call);
+Result<json::Object> get_topic_permissions(const Call& call);
+Result<json::Object> get_group_permissions(const Call& call);
+
 // quotas.cc
 Result<json::Object> list_quotas(const Call& call);
 Result<json::Object> alter_quotas(const Call& call);
