@@ -282,6 +282,16 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/summary:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    get:
+      operationId: getTopicSummary
+      summary: The topic's totals, as in the list of topics, and its end offsets.
+      parameters:
+        - {name: size, in: query, description: Also find the size. That needs Describe on the cluster., schema: {type: boolean}}
+      responses:
+        "200": {description: The totals, content: {application/json: {schema: {$ref: "#/components/schemas/TopicSummary"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /topics/{topic}/partitions:
     parameters: [{$ref: "#/components/parameters/topic"}]
     post:
@@ -849,6 +859,22 @@ components:
         partitions: {type: integer, description: "Default: num.partitions."}
         replication_factor: {type: integer, description: "Default: default.replication.factor."}
         configs: {type: object, additionalProperties: {type: string}}
+    TopicSummary:
+      type: object
+      required: [name, id, internal, partitions, replication_factor, offline, under_replicated, placeholders, size_bytes, end_offsets, at_ms, warnings]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        internal: {type: boolean}
+        partitions: {type: integer}
+        replication_factor: {type: integer}
+        offline: {type: integer}
+        under_replicated: {type: integer}
+        placeholders: {type: integer}
+        size_bytes: {type: [integer, "null"], description: "Of one copy, on the brokers' disks."}
+        end_offsets: {type: [integer, "null"], description: The sum over all partitions. Subtract two responses to get a rate.}
+        at_ms: {type: integer, description: The node's time.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
     Topic:
       type: object
       required: [name, id, internal, partition_count, matching, brokers, partitions, warnings]

@@ -44,6 +44,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/topics", create_topic, kRestricted},
     {"GET", "/topics/{topic}", get_topic},
     {"DELETE", "/topics/{topic}", delete_topic, kRestricted},
+    {"GET", "/topics/{topic}/summary", get_topic_summary},
     {"POST", "/topics/{topic}/partitions", add_partitions, kRestricted},
     {"GET", "/topics/{topic}/configs", get_topic_configs},
     {"PATCH", "/topics/{topic}/configs", alter_topic_configs, kRestricted},

@@ -17,6 +17,7 @@ Result<json::Object> get_rebalances(const Call& call);
 // topics.cc
 Result<json::Object> list_topics(const Call& call);
 Result<json::Object> get_topic(const Call& call);
+Result<json::Object> get_topic_summary(const Call& call);
 Result<json::Object> list_slow_replicas(const Call& call);
 
 // topic_changes.cc

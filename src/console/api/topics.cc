@@ -95,6 +95,16 @@ class TopicSizes {
   std::vector<Size> sizes_;
 };
 
+protocol::DescribeLogDirsRequest sizes_request(const std::vector<client::TopicInfo>& topics) {
+  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
+  if (topics.size() != 1) return request;
+  auto& wanted = request.topics.emplace().emplace_back();
+  wanted.topic = topics.front().name;
+  for (const client::PartitionInfo& partition : topics.front().partitions)
+    wanted.partitions.push_back(partition.index);
+  return request;
+}
+
 TopicSizes find_topic_sizes(client::Cluster& cluster, const std::vector<client::TopicInfo>& topics,
                             Warnings& warnings) {
   using SizesRequest = client::Cluster::Ask<protocol::DescribeLogDirsRequest>;
@@ -104,7 +114,7 @@ TopicSizes find_topic_sizes(client::Cluster& cluster, const std::vector<client::
       if (partition.has_leader()) leaders.insert(partition.leader);
   std::vector<SizesRequest> requests;
   requests.reserve(leaders.size());
-  for (const BrokerId leader : leaders) requests.push_back({leader, {.topics = std::nullopt}});
+  for (const BrokerId leader : leaders) requests.push_back({leader, sizes_request(topics)});
   const auto replies = cluster.ask_each(std::span<const SizesRequest>(requests),
                                         protocol::DescribeLogDirsRequest::kVersions, kBrokerWait);
   TopicSizes sizes(topics);
@@ -167,6 +177,23 @@ void find_page_offsets(client::Cluster& cluster, const client::TopicInfo& page, 
     one.end_offset = ends[i].known();
   }
   warnings.add_unresponsive(lags.unresponsive, "offsets");
+}
+
+// Nothing if the end of a partition is unknown.
+std::optional<int64_t> sum_end_offsets(client::Cluster& cluster, const client::TopicInfo& topic,
+                                       Warnings& warnings) {
+  std::vector<const client::PartitionInfo*> partitions;
+  partitions.reserve(topic.partitions.size());
+  for (const client::PartitionInfo& partition : topic.partitions) partitions.push_back(&partition);
+  std::set<BrokerId> unresponsive;
+  const auto ends = leader_offsets(cluster, {topic.name, client::kLatest}, partitions, unresponsive);
+  warnings.add_unresponsive(unresponsive, "offsets");
+  int64_t sum = 0;
+  for (const client::FoundOffset& end : ends) {
+    const auto offset = end.known();
+    if (!offset || __builtin_add_overflow(sum, *offset, &sum)) return std::nullopt;
+  }
+  return sum;
 }
 
 void find_page_moves(client::Cluster& cluster, const client::TopicInfo& page, PageDetails& details,
@@ -335,6 +362,21 @@ Result<json::Object> get_topic(const Call& call) {
                       {"brokers", std::move(brokers)},
                       {"partitions", std::move(partitions)},
                       {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> get_topic_summary(const Call& call) {
+  TRY_ASSIGN(const bool with_size, flag_parameter(call, "size"));
+  std::vector<client::TopicInfo> topics(1);
+  TRY_ASSIGN(topics.front(), topic_of_call(call));
+  Warnings warnings;
+  const auto ends = sum_end_offsets(call.cluster, topics.front(), warnings);
+  json::Object summary = topic_summary(
+      topics.front(), with_size ? find_topic_sizes(call.cluster, topics, warnings).of(0) : std::nullopt);
+  summary["id"] = topics.front().id.text();
+  summary["end_offsets"] = json::or_null(ends);
+  summary["at_ms"] = call.now;
+  summary["warnings"] = warnings.to_json();
+  return summary;
 }
 
 Result<json::Object> list_slow_replicas(const Call& call) {
