@@ -1050,6 +1050,19 @@ components:
         key: {anyOf: [{$ref: "#/components/schemas/Data"}, {$ref: "#/components/schemas/JsonData"}]}
         value: {anyOf: [{$ref: "#/components/schemas/Data"}, {$ref: "#/components/schemas/JsonData"}]}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
+    FieldCondition:
+      description: A condition on a field of a JSON or decoded key or value. It does not hold if the field is missing.
+      type: object
+      required: [op, value]
+      properties:
+        part: {enum: [key, value], description: "Default: value."}
+        path: {type: array, maxItems: 16, items: {type: string}, description: "Names of members and indexes of arrays. Default: the whole text."}
+        op:
+          description: |
+            `~`: contains, ignoring the case of ASCII letters. If `value` is a number, the order is numeric and exact, also for a number
+            in a string. Otherwise it is that of the bytes. A string equals only the same text.
+          enum: ["=", "!=", "<", "<=", ">", ">=", "~"]
+        value: {type: string, description: "A number, true, false, null, or a text without its quotes."}
     RecordQuery:
       type: object
       required: [start]
@@ -1066,6 +1079,7 @@ components:
         topic_id: {type: string, description: "From the call that returned `positions`. If the topic has another id now, reading starts at its oldest records, with a warning; `before` fails."}
         partition: {type: integer, description: "Default: all."}
         filter: {type: string, description: "Only records with this text in the key, the value or a header. Decoded text counts instead of its bytes. The case of ASCII letters is ignored."}
+        where: {type: array, maxItems: 8, items: {$ref: "#/components/schemas/FieldCondition"}, description: Only records for which all of these hold.}
         read_committed: {type: boolean, description: "Default: false."}
         limit: {type: integer, minimum: 1, maximum: 500, description: "Default: 50."}
         whole: {type: boolean, description: "Return up to 4 MiB of each key and value, instead of 64 KiB."}

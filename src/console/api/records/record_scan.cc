@@ -101,7 +101,9 @@ void RecordScan::read(const NextBatch& batch, Range range,
     if (record.offset.value > range.last || !accepts(record)) return Visit::kStop;
     range.first = record.offset.value + 1;
     ++scanned_;
-    if (record_contains(record, query_.filter, query_.presentation)) page_.offer(range.partition, record);
+    if (record_contains(record, query_.filter, query_.presentation) &&
+        record_satisfies(record, query_.where, query_.presentation))
+      page_.offer(range.partition, record);
     return Visit::kNext;
   };
   const int64_t legacy_size =

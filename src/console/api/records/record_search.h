@@ -17,6 +17,7 @@
 
 #include "base/json/json.h"
 #include "client/topics.h"
+#include "console/api/records/field_filter.h"
 #include "console/api/records/record_page.h"
 #include "protocol/messages/fetch.h"
 
@@ -45,6 +46,7 @@ struct RecordQuery {
       0;  // picks the partition that is read first; it varies, so that a call's limits do not always cut off the same ones
   bool is_tiered = false;
   RecordPresentation presentation = {};
+  std::vector<FieldCondition> where = {};
 };
 
 struct SearchLimits {

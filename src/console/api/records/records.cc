@@ -146,6 +146,8 @@ Result<RecordQuery> read_record_query(const Fields& fields) {
   RecordQuery query;
   TRY(read_record_start(fields, query));
   TRY_ASSIGN(const auto filter, fields.optional_text("filter"));
+  TRY_ASSIGN(const auto where, fields.array("where"));
+  TRY_ASSIGN(query.where, read_field_conditions(where));
   TRY_ASSIGN(query.read_committed, fields.flag("read_committed"));
   TRY_ASSIGN(const auto limit, fields.optional_integer("limit", {1, kMaxRecordsPerPage}));
   TRY_ASSIGN(const bool whole, fields.flag("whole"));
@@ -251,7 +253,7 @@ Result<json::Object> read_records(const Call& call) {
   TRY_ASSIGN(const Fields fields,
              Fields::of(call.body, {"start", "offset", "time", "positions", "topic_id", "partition", "filter",
                                     "read_committed", "limit", "whole", "key_message", "value_message",
-                                    "key_format", "value_format"}));
+                                    "key_format", "value_format", "where"}));
   TRY_ASSIGN(RecordQuery query, read_record_query(fields));
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
   TRY_ASSIGN(const auto topic_id, fields.optional_text("topic_id"));
@@ -282,7 +284,7 @@ Result<json::Object> read_records(const Call& call) {
   if (is_other_topic && query.start == RecordQuery::Start::kPositions)
     warnings.emplace_back(
         "The topic was deleted and created again. Reading continues at its oldest records.");
-  if (!query.filter.empty() && schemas.has_undecoded())
+  if ((!query.filter.empty() || !query.where.empty()) && schemas.has_undecoded())
     warnings.emplace_back("Some records could not be decoded, so the filter searched their bytes.");
   return page;
 }
