@@ -18,12 +18,16 @@ export function counted(count: number, noun: string): string {
   return `${integer(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
+/** As the commands write it: 512 B, 7.9 MiB. */
 export function bytes(value: number | null): string {
   if (value === null) return UNKNOWN;
-  const units = ["B", "kB", "MB", "GB", "TB", "PB"];
-  let unit = 0;
-  while (value >= 999.5 * 1000 ** unit && unit < units.length - 1) ++unit;
-  return `${threeDigits.format(value / 1000 ** unit)} ${units[unit] ?? ""}`;
+  if (value < 1024) return `${value < 100 ? threeDigits.format(value) : Math.round(value)} B`;
+  const prefixes = "KMGTPE";
+  let power = 1;
+  while (value >= 1024 ** (power + 1) && power < prefixes.length) ++power;
+  const tenths = (10 * value) / 1024 ** power;
+  const rounded = tenths % 2 === 0.5 ? Math.floor(tenths) : Math.round(tenths); // a tie goes to the even digit
+  return `${(rounded / 10).toFixed(1)} ${prefixes.charAt(power - 1)}iB`;
 }
 
 export function duration(ms: number | null): string {

@@ -48,8 +48,18 @@ void test("control characters become visible", () => {
   assert.equal(visible("a\u202eb\u001b\n"), "a\\u202eb\\u001b\n");
 });
 
+void test("sizes are written as the commands write them", () => {
+  assert.deepEqual([0, 1023, 1024, 1280, 1792, 200 * 2 ** 20].map(bytes), [
+    "0 B",
+    "1023 B",
+    "1.0 KiB",
+    "1.2 KiB",
+    "1.8 KiB",
+    "200.0 MiB",
+  ]);
+});
+
 void test("numbers change their unit before they need four digits", () => {
-  assert.deepEqual([0, 999, 999_999, 1_500_000].map(bytes), ["0 B", "999 B", "1 MB", "1.5 MB"]);
   assert.deepEqual([0.25, 1500, 3_660_000, 604_800_000].map(duration), ["0.25 ms", "1.5 s", "1 h 1 min", "7 days"]);
   assert.equal(ranges([5, 0, 1, 2]), "0–2, 5");
   assert.deepEqual([-1, 9e18].map(time), ["-1", "9000000000000000000"]);

@@ -7,6 +7,7 @@ import { watchTheme } from "./theme";
 const HEIGHT = 140;
 const MIN_SPAN_S = 30;
 const MAX_SPAN_MS = 60 * 60_000;
+const POWERS_OF_TWO = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
 export interface Sample {
   atMs: number;
@@ -38,6 +39,8 @@ interface PlotProps {
   /** The series' names. They, and `format`, must not change. */
   series: string[];
   format: (value: number) => string;
+  /** Puts the grid lines at round numbers of KiB, MiB and so on. */
+  binary?: boolean;
   samples: Sample[];
 }
 
@@ -58,7 +61,7 @@ function timeRange(plot: uPlot, min: number, max: number): [number, number] {
 // A canvas cannot use CSS variables, so the colours are read from the elements that have them.
 function options(
   figure: HTMLElement,
-  { series, format }: PlotProps,
+  { series, format, binary }: PlotProps,
   point: (index: number | null) => void,
 ): uPlot.Options {
   const style = (selector: string): CSSStyleDeclaration => getComputedStyle(figure.querySelector(selector) ?? figure);
@@ -88,6 +91,7 @@ function options(
       {
         ...axis,
         size: 68,
+        ...(binary && { size: 80, incrs: POWERS_OF_TWO }),
         space: 30,
         grid: { stroke: () => style(".canvas").borderTopColor, width: 1 },
         values: (_, at) => at.map(format),

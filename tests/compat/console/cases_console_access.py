@@ -125,7 +125,7 @@ def add_edit_and_delete_quota(page):
     button(marked_rows(page), "Edit").click()
     fill(page, Consume="2000", Request_time="")
     submit(page, "Save")
-    expect(marked_rows(page).get_by_role("cell")).to_contain_text(["User default", "5 MB/s", "2 kB/s"])
+    expect(marked_rows(page).get_by_role("cell")).to_contain_text(["User default", "4.8 MiB/s", "2.0 KiB/s"])
     expect(marked_rows(page)).not_to_contain_text("%")
     picture(page, "quotas")
     button(marked_rows(page), "Delete").click()

@@ -141,7 +141,7 @@ def console_decommissions_a_broker(context):
         page.get_by_label("Throttle").fill("5000")
         submit(page, "Move replicas", confirm="broker 2")
         expect(page.get_by_text("The broker has no replicas")).to_be_visible()
-        assert console.get("/reassignments")["throttle"] == 5_000_000
+        assert console.get("/reassignments")["throttle"] == 5000 * 1024
         cluster.brokers[2].stop()
         button(page, "Unregister").click()
         submit(page, "Unregister", confirm="broker 2")

@@ -114,7 +114,7 @@ def console_follows_a_reassignment(context):
         expect(running).to_contain_text("No reassignment is running")
         start(page, "1")
         expect(running.locator("[aria-current=step]")).to_have_text("Catch up on 2")
-        expect(running).to_contain_text("of 5.01 MB")
+        expect(running).to_contain_text("of 4.8 MiB")
         picture(page, "reassignments")
         follow(page, "Status")
         expect(page.get_by_role("img", name="NewReplica: 1")).to_be_visible()

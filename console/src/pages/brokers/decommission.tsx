@@ -33,8 +33,8 @@ function Confirm(props: Subject & { step: Change; onDone: (warnings: string[]) =
   const { id, step } = props;
   const [throttle, setThrottle] = useState("");
   const submit = async (): Promise<void> => {
-    const kilobytes = parseInteger(throttle);
-    const done = await call<Api["Done"]>("POST", props.path, { step, throttle: kilobytes && kilobytes * 1000 });
+    const kibibytes = parseInteger(throttle);
+    const done = await call<Api["Done"]>("POST", props.path, { step, throttle: kibibytes && kibibytes * 1024 });
     props.onDone(done.warnings);
   };
   return (
@@ -48,7 +48,7 @@ function Confirm(props: Subject & { step: Change; onDone: (warnings: string[]) =
       <p>{step === "move" ? "All replicas move off this broker." : "The broker is removed from the cluster."}</p>
       {step === "move" && (
         <TextField
-          label="Throttle in kB/s"
+          label="Throttle in KiB/s"
           kind="integer"
           placeholder="Unchanged"
           hint="For each broker and direction. It stays until you remove it under Controller, Reassignments."

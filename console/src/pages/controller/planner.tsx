@@ -52,10 +52,10 @@ function Start({
   const start = async (): Promise<void> => {
     if (JSON.stringify((await requestPlan(planned.request)).moves) !== JSON.stringify(moves))
       throw new Error("The cluster has changed since this plan was made. Close this and plan again.");
-    const kilobytes = parseInteger(throttle);
+    const kibibytes = parseInteger(throttle);
     const { warnings } = await call<Api["Done"]>("POST", "/reassignments", {
       moves: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas })),
-      throttle: kilobytes === undefined ? undefined : kilobytes * 1000,
+      throttle: kibibytes === undefined ? undefined : kibibytes * 1024,
     });
     onStarted(moves, warnings);
   };
@@ -71,7 +71,7 @@ function Start({
         {confirm !== undefined && " Some partitions will have fewer replicas than now."}
       </p>
       <TextField
-        label="Throttle in kB/s"
+        label="Throttle in KiB/s"
         kind="integer"
         placeholder="Unchanged"
         hint="For each broker and direction. It stays until you remove it."

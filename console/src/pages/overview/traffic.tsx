@@ -39,6 +39,7 @@ function Plots({ traffic }: { traffic: Api["Traffic"] }): VNode {
       <div class="columns">
         <Card title="Throughput">
           <Plot
+            binary
             series={["In", "Out"]}
             format={(value) => `${bytes(value)}/s`}
             samples={samples("bytesIn", "bytesOut")}
