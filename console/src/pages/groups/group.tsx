@@ -156,7 +156,7 @@ export function GroupPage({ id }: { id: string }): VNode {
                 ["Lag", integer(group.lag)],
               ]}
             />
-            <Card title="Lag" aside={<span class="muted">Since this page was opened</span>}>
+            <Card title="Lag" aside={<span class="muted">Up to the last hour</span>}>
               <LagPlot group={group} />
             </Card>
             <Card title="Members">
