@@ -38,6 +38,7 @@ def console_shows_a_placeholder_being_filled(context):
         cluster.brokers[killed].kill9()
         expect(page.locator(".broker", has_text=f"Broker {killed}")).to_contain_text("Fenced")
         expect(region(page, "Health")).to_contain_text("under-replicated")
+        expect(region(page, "Health").get_by_role("heading")).to_have_text(f"Broker {killed} is down.")
         picture(page, "overview-unhealthy")
         if os.environ.get("MOLDAU_REWRITE"):
             page.screenshot(path=ROOT / "docs/operate/console.png")

@@ -1,20 +1,13 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
 import type { Polled } from "../../api/use_poll";
-import { brokerList, capitalized, counted, visible } from "../../lib/format";
+import { brokerList, capitalized, visible } from "../../lib/format";
 import { PartitionLink } from "../../parts/layout";
 import type { Tone } from "../../parts/states";
 import { PagedTable, partitionKey } from "../../parts/table";
+import { verdictOf } from "./verdict";
 
 const MAX_LISTED = 100;
-
-function sentence(health: Api["Health"]): string {
-  if (health.controller === null)
-    return "The cluster has no working controller, so the state of brokers and partitions is unknown.";
-  if (!health.healthy) return `The cluster has ${counted(health.reasons.length, "problem")}.`;
-  if (health.placeholders) return "The cluster is healthy, with a warning.";
-  return `The cluster is healthy, with ${counted(health.brokers ?? 0, "broker")} and ${counted(health.partitions ?? 0, "partition")}.`;
-}
 
 /** Bad if some clients cannot work. */
 function toneOf(health: Api["Health"]): Tone {
@@ -47,12 +40,11 @@ export function Health({ polled: { data, error } }: { polled: Polled<Api["Health
   // An old verdict must not look current.
   const health = error ? undefined : data;
   const unknown = error ? "The cluster’s health is unknown." : "Checking the cluster’s health…";
-  const reasons = health?.reasons.map(({ message }) => message) ?? (error ? [error.message] : []);
-  if (health?.placeholders)
-    reasons.push(`${counted(health.placeholders, "placeholder")} will hold no data until a broker joins`);
+  const verdict = health && verdictOf(health);
+  const reasons = verdict?.problems ?? (error ? [error.message] : []);
   return (
     <section class={`health ${health ? toneOf(health) : "plain"}`} aria-label="Health">
-      <h2 aria-live="polite">{health ? sentence(health) : unknown}</h2>
+      <h2 aria-live="polite">{verdict?.headline ?? unknown}</h2>
       {reasons.length > 0 && (
         <ul>
           {reasons.map((reason) => (
@@ -60,6 +52,7 @@ export function Health({ polled: { data, error } }: { polled: Polled<Api["Health
           ))}
         </ul>
       )}
+      {verdict?.warning && <p>{verdict.warning}</p>}
       {health && health.affected_partitions.length > 0 && <Affected partitions={health.affected_partitions} />}
     </section>
   );
