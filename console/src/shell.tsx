@@ -1,12 +1,14 @@
 // The frame around every page.
 import type { VNode } from "preact";
-import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { call, setToken } from "./api/client";
 import { ConsoleContext, paceFor } from "./api/context";
 import type { Api } from "./api/types";
 import { usePoll } from "./api/use_poll";
-import { type Address, href } from "./lib/address";
-import { useAddress } from "./lib/use_address";
+import { useRights } from "./api/use_rights";
+import { type Address, href, parseAddress } from "./lib/address";
+import type { Rights } from "./lib/rights";
+import { replaceAddress, useAddress } from "./lib/use_address";
 import { AccessPage } from "./pages/access/access";
 import { BrokerPage } from "./pages/brokers/broker";
 import { BrokersPage } from "./pages/brokers/brokers";
@@ -18,7 +20,7 @@ import { OverviewPage } from "./pages/overview/overview";
 import { TopicPage } from "./pages/topics/topic";
 import { TopicsPage } from "./pages/topics/topics";
 import { Name, PageHeader } from "./parts/layout";
-import { Empty } from "./parts/states";
+import { Empty, Loading } from "./parts/states";
 import { ThemeSelect } from "./parts/theme";
 
 const SECTIONS = [
@@ -55,12 +57,26 @@ function Page({ address }: { address: Address }): VNode {
   );
 }
 
+/** The overview would show only refusals to a user without rights on the cluster. False until the first page is chosen. */
+function useLanding(cluster: Rights): boolean {
+  const [landed, setLanded] = useState(false);
+  useEffect(() => {
+    if (landed || !cluster.settled) return;
+    if (cluster.denies("DESCRIBE") && !parseAddress(location.hash).path.length) replaceAddress(href(["topics"]));
+    setLanded(true);
+  }, [landed, cluster]);
+  return landed;
+}
+
 export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut: () => void }): VNode {
   const address = useAddress();
   const main = useRef<HTMLElement>(null);
   const partitions = usePoll<Api["Cluster"]>("/cluster", SIZE_INTERVAL_MS).data?.partitions ?? 0;
   const paceMs = paceFor(partitions);
-  const state = useMemo(() => ({ restriction: session.restriction, paceMs }), [session.restriction, paceMs]);
+  const { restriction } = session;
+  const cluster = useRights("/cluster/permissions", "the cluster", restriction);
+  const state = useMemo(() => ({ restriction, paceMs, cluster }), [restriction, paceMs, cluster]);
+  const waits = !useLanding(cluster) && session.user !== null && !address.path.length;
 
   // After a link to another page, the keyboard and screen readers go on at its start. Tabs of one page keep the focus.
   const page = address.path.slice(0, ["topics", "brokers"].includes(address.path[0] ?? "") ? 2 : 1).join("/");
@@ -119,7 +135,7 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
           </footer>
         </aside>
         <main ref={main} tabIndex={-1}>
-          <Page address={address} />
+          {waits ? <Loading /> : <Page address={address} />}
         </main>
       </div>
     </ConsoleContext.Provider>

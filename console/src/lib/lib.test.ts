@@ -4,6 +4,7 @@ import { href, parseAddress, parseInteger } from "./address";
 import { bytesOf, fromHex, hexDump, indentJson, parsePairs } from "./data";
 import { bytes, duration, ranges, time, visible } from "./format";
 import { ratesBetween } from "./rates";
+import { rightsOf } from "./rights";
 
 void test("an address keeps any text", () => {
   const text = "a/b?c=d&e #+%ü";
@@ -82,4 +83,12 @@ void test("a restarted broker does not count in the rates", () => {
   const later = [counters(1, 0, 3000, 90, 510), counters(2, 7, 2000, 1, 0)];
   assert.deepEqual(ratesBetween(earlier, later), { recordsIn: 50, bytesIn: 500, bytesOut: 0, p50Ms: 1, p99Ms: 8 });
   assert.equal(ratesBetween(earlier, earlier), null);
+});
+
+void test("only a known denial or a restriction refuses an operation", () => {
+  const rights = rightsOf("this topic", ["ALTER_CONFIGS"], null);
+  assert.equal(rights.refusal("ALTER_CONFIGS"), "You need AlterConfigs on this topic.");
+  assert.equal(rights.refusal("ALTER"), null);
+  assert.equal(rightsOf("this topic", undefined, null).refusal("READ"), null);
+  assert.equal(rightsOf("this topic", [], "Read-only.").refusal("READ"), "Read-only.");
 });

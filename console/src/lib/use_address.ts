@@ -12,9 +12,14 @@ export function useAddress(): Address {
   return parseAddress(fragment);
 }
 
+/** Goes to another address, without a new entry in the history. */
+export function replaceAddress(fragment: string): void {
+  history.replaceState(null, "", fragment);
+  window.dispatchEvent(new Event("hashchange"));
+}
+
 /** Changes parameters of the present address, without a new entry in the history. Undefined removes one. */
 export function changeQuery(changes: Query): void {
   const { path, query } = parseAddress(location.hash);
-  history.replaceState(null, "", href(path, { ...Object.fromEntries(query), ...changes }));
-  window.dispatchEvent(new Event("hashchange"));
+  replaceAddress(href(path, { ...Object.fromEntries(query), ...changes }));
 }

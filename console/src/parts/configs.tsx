@@ -1,14 +1,17 @@
 // The configuration of a topic or a broker, with the source of each value.
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import { call } from "../api/client";
+import { ConsoleContext } from "../api/context";
 import type { Api } from "../api/types";
 import { usePoll } from "../api/use_poll";
 import { type Address, parseInteger } from "../lib/address";
 import { bytes, duration } from "../lib/format";
+import type { Rights } from "../lib/rights";
 import { changeQuery } from "../lib/use_address";
 import { Dialog, useDialog } from "./dialog";
 import { Checkbox, Search, TextField } from "./fields";
+import { GuardedButton } from "./guarded";
 import { Name } from "./layout";
 import { Badge, Empty, Loaded } from "./states";
 import { type Column, PagedTable, Table } from "./table";
@@ -20,6 +23,8 @@ interface Owner {
   name: string;
   /** Of its configuration in the API. */
   path: string;
+  /** Default: those on the cluster. */
+  rights?: Rights;
 }
 
 const INTERVAL_MS = 10_000;
@@ -85,6 +90,8 @@ function EditConfig(props: { owner: Owner; config: Config; onDone: () => void; o
 
 export function Configs({ owner, address }: { owner: Owner; address: Address }): VNode {
   const polled = usePoll<Api["ConfigList"]>(owner.path, INTERVAL_MS);
+  const { cluster } = useContext(ConsoleContext);
+  const refusal = (owner.rights ?? cluster).refusal("ALTER_CONFIGS");
   const editor = useDialog<Config>();
   const search = address.query.get("search") ?? "";
   const isOwn = (config: Config): boolean => config.source === OWN_SOURCES[owner.kind];
@@ -109,9 +116,14 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
       class: "number",
       cell: (config) =>
         !config.read_only && (
-          <button class="small" aria-label={`Edit ${config.name}`} onClick={() => editor.open(config)}>
+          <GuardedButton
+            refusal={refusal}
+            class="small"
+            aria-label={`Edit ${config.name}`}
+            onClick={() => editor.open(config)}
+          >
             Edit
-          </button>
+          </GuardedButton>
         ),
     },
   ];

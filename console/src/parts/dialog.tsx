@@ -4,6 +4,7 @@ import { ConsoleContext } from "../api/context";
 import { useAction } from "../api/use_action";
 import { visible } from "../lib/format";
 import { submitted, TextField } from "./fields";
+import { type Guard, GuardedButton } from "./guarded";
 import { ErrorNotice, Notice } from "./states";
 
 interface DialogProps {
@@ -12,6 +13,8 @@ interface DialogProps {
   verb: string;
   /** Makes the action destructive: the user has to type this name. */
   confirm?: string | undefined;
+  /** Why the user may not submit it. */
+  refusal?: string | null;
   /** The dialog closes when this succeeds, unless it returns false. */
   submit: () => Promise<unknown>;
   onClose: () => void;
@@ -19,8 +22,9 @@ interface DialogProps {
 }
 
 /** A modal form that changes the cluster. It is open while it is rendered. */
-export function Dialog({ title, verb, confirm, submit, onClose, children }: DialogProps): VNode {
+export function Dialog({ title, verb, confirm, refusal, submit, onClose, children }: DialogProps): VNode {
   const { restriction } = useContext(ConsoleContext);
+  const reason = refusal ?? restriction;
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   const action = useAction();
@@ -34,7 +38,7 @@ export function Dialog({ title, verb, confirm, submit, onClose, children }: Dial
   }, [confirm]);
   const phrase = confirm === undefined ? undefined : visible(confirm).replace(/[\t\n]/g, " ") || "confirm";
 
-  const allowed = restriction === null && (phrase === undefined || typed === phrase);
+  const allowed = reason === null && (phrase === undefined || typed === phrase);
   const run = (): void => {
     if (!allowed) return;
     action.run(async () => {
@@ -49,7 +53,7 @@ export function Dialog({ title, verb, confirm, submit, onClose, children }: Dial
     <dialog ref={dialog} aria-labelledby={titleId} onClose={onClose} onCancel={stayWhileBusy}>
       <form onSubmit={submitted(run)}>
         <h2 id={titleId}>{title}</h2>
-        {restriction !== null && <Notice tone="warn">{restriction}</Notice>}
+        {reason !== null && <Notice tone="warn">{reason}</Notice>}
         {children}
         {phrase !== undefined && (
           <div class="confirm">
@@ -90,7 +94,7 @@ export function useDialog<Subject>(): Opener<Subject> {
   };
 }
 
-interface DialogButtonProps {
+interface DialogButtonProps extends Guard {
   label: string;
   class?: string;
   children: (close: () => void) => VNode;
@@ -101,9 +105,9 @@ export function DialogButton(props: DialogButtonProps): VNode {
   const { open, render } = useDialog<null>();
   return (
     <>
-      <button type="button" class={props.class} onClick={() => open(null)}>
+      <GuardedButton refusal={props.refusal} needs={props.needs} class={props.class} onClick={() => open(null)}>
         {props.label}
-      </button>
+      </GuardedButton>
       {render((_, close) => props.children(close))}
     </>
   );

@@ -6,7 +6,7 @@ import json
 import os
 import re
 
-from compat.console.pages import MARKUP, button, console_of, fill, follow, picture, region, submit, three_nodes, type_and_enter
+from compat.console.pages import MARKUP, button, console_of, expect_forbidden, fill, follow, picture, region, submit, three_nodes, type_and_enter
 from compat.replication import quorum_acks
 from harness import ROOT, acls, rdkafka, sasl
 from harness.browser import expect
@@ -357,7 +357,7 @@ def console_refuses_a_user_without_rights(context):
     for name in ("orders", "salaries"):
         rdkafka.create(cluster, name)
     acls.create_acls([node.port for node in cluster.brokers.values()], [acls.acl("alice", "Describe", "Topic", "orders")])
-    with console_of(cluster.brokers[2], "topics") as page:
+    with console_of(cluster.brokers[2]) as page:
         fill(page, User_name="alice", Password="wrong")
         button(page, "Log in").click()
         expect(page.get_by_role("alert")).to_contain_text("password")
@@ -367,11 +367,12 @@ def console_refuses_a_user_without_rights(context):
         expect(page.locator("tbody a")).to_have_text(["orders"])
 
         follow(page, "orders")
-        button(page, "Delete topic").click()
-        type_and_enter(page, "orders")
-        expect(page.get_by_role("dialog").get_by_role("alert")).to_have_text("You may not delete topic orders.")
-        assert "orders" in rdkafka.admin(cluster).list_topics(timeout=30).topics
-        page.keyboard.press("Escape")
+        expect_forbidden(page, "Delete topic", "You need Delete on this topic.")
+        expect_forbidden(page, "Add partitions", "You need Alter on this topic.")
+        expect_forbidden(page, "Reassign", "You need Alter on the cluster.")
+        button(page, "Delete topic").press("Enter")
+        expect(page.get_by_role("dialog")).to_have_count(0)
+        picture(page, "topic-forbidden")
         for address in ("topics/orders/records", "topics/salaries", "controller"):
             page.goto(f"/#/{address}")
             page.reload()

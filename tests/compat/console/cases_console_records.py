@@ -3,7 +3,7 @@ import base64
 import contextlib
 import json
 
-from compat.console.pages import MARKUP, button, console_of, fill, follow, picture, region, submit, type_and_enter
+from compat.console.pages import MARKUP, button, console_of, expect_forbidden, fill, follow, picture, region, submit, type_and_enter
 from compat.tiered import support as tiered
 from harness import acls, rdkafka
 from harness.browser import expect
@@ -154,8 +154,7 @@ def console_pages_backwards_and_trims_what_it_has_shown(context):
         button(page, "Read older").click()
         expect(offsets).to_have_text([str(offset) for offset in reversed(range(70))])
         expect(button(page, "Read older")).to_have_count(0)
-        preview()
-        expect_refusal(page, "orders", "You may not trim topic orders.")
+        expect_forbidden(page, "Trim", "You need Delete on this topic.")
         switch_user(page, "admin")
         preview()
         picture(page, "trim")
@@ -278,10 +277,10 @@ def console_lists_consumers_and_changes_groups(context):
         expect(page.get_by_role("alert")).to_contain_text("Not allowed")
         follow(page, "Groups")
         button(page, f"Delete {slow}").click()
-        expect_refusal(page, slow, "You may not delete")
+        expect(page.get_by_role("dialog")).to_contain_text("You need Delete on this group.")
+        button(page, "Close").click()
         follow(page, slow)
-        preview_reset()
-        expect_refusal(page, slow, "Read on the group")
+        expect_forbidden(page, "Reset orders-1", "You need Read on this group.")
 
         switch_user(page, "admin")
         preview_reset()
@@ -325,3 +324,20 @@ def console_warns_of_placeholders_alike_on_every_page(context):
         expect(page.locator(".badge.warn")).to_have_text("Placeholder")
         switch_user(page, "bob")
         expect(page.get_by_role("alert")).to_contain_text("Not allowed")
+
+
+@case()
+def console_reports_only_the_denials_that_it_knows(context):
+    node = secured_node(context)
+    commit(node, "audit", ("orders", 0, 0))
+    admin, alice, bob = (Console(node).log_in(user, "secret") for user in ("admin", "alice", "bob"))
+
+    def denied(resource, **query):
+        return [" ".join(api.get(f"/{resource}/permissions", **query)["denied"]) for api in (admin, alice, bob)]
+    configs = "DESCRIBE_CONFIGS ALTER_CONFIGS"
+    assert denied("cluster") == ["", "ALTER DESCRIBE", "ALTER DESCRIBE"]
+    assert denied("topics/orders") == ["", f"DELETE ALTER {configs}", f"READ WRITE DELETE ALTER {configs}"]
+    assert denied("topics/salaries") == denied("topics/missing") == ["", *["READ WRITE DELETE ALTER DESCRIBE"] * 2]
+    assert denied("group", id="audit") == ["", "READ DELETE DESCRIBE", "READ DELETE"]
+    assert refusal(alice.delete, "/topics/orders") == DENIED
+    assert refusal(bob.delete, "/group", id="audit")[0] == 403

@@ -64,3 +64,8 @@ def submit(page, verb, confirm=None):
         dialog.get_by_label("to confirm").fill(confirm)
     button(dialog, verb).click()
     expect(dialog).to_have_count(0)
+
+
+def expect_forbidden(scope, name, reason):
+    expect(button(scope, name)).to_be_disabled()
+    expect(button(scope, name)).to_have_accessible_description(reason)

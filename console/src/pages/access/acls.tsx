@@ -84,10 +84,11 @@ export function Acls({ address }: { address: Address }): VNode {
   const list = useList<Api["AclList"]>(`/acls${queryText({ search, from: page.from, limit: PAGE_SIZE })}`);
   const creator = useDialog<null>();
   const remover = useDialog<Api["Acl"]>();
-  const columns = [...ACL_COLUMNS, changeColumn({ Delete: remover.open })];
+  const columns = [...ACL_COLUMNS, changeColumn("ALTER", { Delete: remover.open })];
   return (
     <>
       <ListCard
+        needs="ALTER"
         list={list}
         address={address}
         searchLabel="Search principals and resources"

@@ -4,6 +4,8 @@ import { call } from "../../api/client";
 import type { Api } from "../../api/types";
 import { type Polled, usePoll } from "../../api/use_poll";
 import type { Address } from "../../lib/address";
+import type { Operation } from "../../lib/rights";
+import { GuardedButton } from "../../parts/guarded";
 import { AddressSearch } from "../../parts/search";
 import { Loaded, Warnings } from "../../parts/states";
 import type { Column } from "../../parts/table";
@@ -39,6 +41,7 @@ interface ListCardProps<T> {
   address: Address;
   searchLabel: string;
   createLabel: string;
+  needs: Operation;
   onCreate: () => void;
   children: (data: T) => ComponentChildren;
 }
@@ -51,9 +54,9 @@ export function ListCard<T extends object>({ list, ...props }: ListCardProps<T>)
         <div class="toolbar">
           <AddressSearch label={props.searchLabel} address={props.address} />
           <div class="actions">
-            <button class="primary" disabled={!list.polled.data} onClick={props.onCreate}>
+            <GuardedButton needs={props.needs} class="primary" disabled={!list.polled.data} onClick={props.onCreate}>
               {props.createLabel}
-            </button>
+            </GuardedButton>
           </div>
         </div>
       )}
@@ -64,12 +67,12 @@ export function ListCard<T extends object>({ list, ...props }: ListCardProps<T>)
 }
 
 /** A column with a button for each action. */
-export function changeColumn<Row>(actions: Record<string, (row: Row) => void>): Column<Row> {
+export function changeColumn<Row>(needs: Operation, actions: Record<string, (row: Row) => void>): Column<Row> {
   const cell = (row: Row): VNode[] =>
     Object.entries(actions).map(([label, act]) => (
-      <button key={label} class="small" onClick={() => act(row)}>
+      <GuardedButton needs={needs} key={label} class="small" onClick={() => act(row)}>
         {label}
-      </button>
+      </GuardedButton>
     ));
   return { title: "Change", class: "number tight row-buttons", cell };
 }

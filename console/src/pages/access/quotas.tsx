@@ -139,10 +139,11 @@ export function Quotas({ address }: { address: Address }): VNode {
   const list = useList<Api["QuotaList"]>("/quotas");
   const editor = useDialog<Quota | null>();
   const remover = useDialog<Quota>();
-  const columns = [...COLUMNS, changeColumn<Quota>({ Edit: editor.open, Delete: remover.open })];
+  const columns = [...COLUMNS, changeColumn<Quota>("ALTER_CONFIGS", { Edit: editor.open, Delete: remover.open })];
   return (
     <>
       <ListCard
+        needs="ALTER_CONFIGS"
         list={list}
         address={address}
         searchLabel="Search quotas"

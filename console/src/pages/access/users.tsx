@@ -76,10 +76,11 @@ export function Users({ address }: { address: Address }): VNode {
   const list = useList<Api["UserList"]>("/users");
   const editor = useDialog<User | null>();
   const remover = useDialog<User>();
-  const columns = [...COLUMNS, changeColumn<User>({ Password: editor.open, Delete: remover.open })];
+  const columns = [...COLUMNS, changeColumn<User>("ALTER", { Password: editor.open, Delete: remover.open })];
   return (
     <>
       <ListCard
+        needs="ALTER"
         list={list}
         address={address}
         searchLabel="Search users"

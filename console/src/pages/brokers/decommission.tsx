@@ -7,6 +7,7 @@ import { links, parseInteger } from "../../lib/address";
 import { counted } from "../../lib/format";
 import { Dialog, useDialog } from "../../parts/dialog";
 import { TextField } from "../../parts/fields";
+import { GuardedButton } from "../../parts/guarded";
 import { Card } from "../../parts/layout";
 import { Badge, Loaded, Notice, Warnings } from "../../parts/states";
 
@@ -65,9 +66,9 @@ function NextStep({ state, open }: { state: State; open: (step: Change) => void 
   return (
     <div class="toolbar next-step">
       {(step === "move" || step === "unregister") && (
-        <button class="danger" onClick={() => open(step)}>
+        <GuardedButton needs="ALTER" class="danger" onClick={() => open(step)}>
           {VERBS[step]}
-        </button>
+        </GuardedButton>
       )}
       {step === "move" && <span>{counted(state.to_move, "replica")} to move</span>}
       {state.moving > 0 && <a href={links.reassignments()}>{counted(state.moving, "replica")} moving</a>}

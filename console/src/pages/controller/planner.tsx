@@ -90,7 +90,7 @@ function PlanView({ planned, onStarted }: { planned: Planned; onStarted: OnStart
       <PagedTable columns={COLUMNS} rows={plan.moves} rowKey={partitionKey} />
       <div class="pager">
         <span class="muted">{counted(plan.moves.length, "partition")} to change</span>
-        <DialogButton label="Start reassignment" class="primary">
+        <DialogButton needs="ALTER" label="Start reassignment" class="primary">
           {(close) => <Start planned={planned} onStarted={onStarted} onClose={close} />}
         </DialogButton>
       </div>

@@ -9,6 +9,7 @@ import { usePoll } from "../../api/use_poll";
 import type { Address } from "../../lib/address";
 import { brokerList, bytes, counted, integer } from "../../lib/format";
 import { Dialog, useDialog } from "../../parts/dialog";
+import { GuardedButton } from "../../parts/guarded";
 import { Card, PartitionLink, Progress } from "../../parts/layout";
 import { Empty, ErrorNotice, Loaded, Notice, Warnings } from "../../parts/states";
 import { type Column, PagedTable, partitionKey } from "../../parts/table";
@@ -69,9 +70,14 @@ function Throttle({ list, onDone }: { list: Api["ReassignmentList"]; onDone: () 
         {list.total === 0 && (
           <>
             That also slows down replicas that recover.{" "}
-            <button class="small" aria-busy={action.busy} onClick={() => action.run(remove)}>
+            <GuardedButton
+              needs="ALTER_CONFIGS"
+              class="small"
+              aria-busy={action.busy}
+              onClick={() => action.run(remove)}
+            >
               Remove the throttle
-            </button>
+            </GuardedButton>
           </>
         )}
       </Notice>
@@ -122,18 +128,23 @@ export function Reassignments({ address }: { address: Address }): VNode {
       title: "Change",
       class: "number",
       cell: (running) => (
-        <button class="small" aria-label={`Cancel ${partitionKey(running)}`} onClick={() => canceller.open([running])}>
+        <GuardedButton
+          needs="ALTER"
+          class="small"
+          aria-label={`Cancel ${partitionKey(running)}`}
+          onClick={() => canceller.open([running])}
+        >
           Cancel
-        </button>
+        </GuardedButton>
       ),
     },
   ];
   const cancelAll = listed.length > 1 && (
-    <button class="small danger" onClick={() => canceller.open(listed)}>
+    <GuardedButton needs="ALTER" class="small danger" onClick={() => canceller.open(listed)}>
       {total > listed.length
         ? `Cancel these ${integer(listed.length)} of ${integer(total)}`
         : `Cancel all ${integer(total)}`}
-    </button>
+    </GuardedButton>
   );
   return (
     <div class="stack" ref={top} tabIndex={-1}>

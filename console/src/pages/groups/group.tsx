@@ -1,9 +1,11 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
+import { useGroupRights } from "../../api/use_rights";
 import { href, links, queryText } from "../../lib/address";
 import { integer, time, UNKNOWN } from "../../lib/format";
 import { DialogButton, useDialog } from "../../parts/dialog";
+import { GuardedButton } from "../../parts/guarded";
 import { Card, Facts, Name, PageHeader, TopicLink } from "../../parts/layout";
 import { Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, partitionKey, Table } from "../../parts/table";
@@ -59,7 +61,15 @@ function countMembers({ members }: Api["Group"], topic: string, partition: numbe
   ).length;
 }
 
-function Offsets({ group, onReset }: { group: Api["Group"]; onReset: (scope: ResetScope) => void }): VNode {
+function Offsets({
+  group,
+  refusal,
+  onReset,
+}: {
+  group: Api["Group"];
+  refusal: string | null;
+  onReset: (scope: ResetScope) => void;
+}): VNode {
   if (!group.offsets.length)
     return <Empty title="No offsets">On a secured cluster, you see those of the topics that you may describe.</Empty>;
   return (
@@ -92,9 +102,14 @@ function Offsets({ group, onReset }: { group: Api["Group"]; onReset: (scope: Res
           title: "",
           class: "number",
           cell: (row) => (
-            <button class="small" aria-label={`Reset ${partitionKey(row)}`} onClick={() => onReset(row)}>
+            <GuardedButton
+              refusal={refusal}
+              class="small"
+              aria-label={`Reset ${partitionKey(row)}`}
+              onClick={() => onReset(row)}
+            >
               Reset
-            </button>
+            </GuardedButton>
           ),
         },
       ]}
@@ -128,13 +143,18 @@ function Rebalances({ id }: { id: string }): VNode {
 export function GroupPage({ id }: { id: string }): VNode {
   const polled = usePoll<Api["Group"]>(`/group${queryText({ id })}`);
   const { data } = polled;
+  const rights = useGroupRights(id);
   const reset = useDialog<ResetScope>();
   return (
     <>
       <PageHeader title={id} parent={{ label: "Groups", href: href(["groups"]) }}>
-        {data && <button onClick={() => reset.open({})}>Reset offsets</button>}
         {data && (
-          <DialogButton label="Delete group" class="danger">
+          <GuardedButton refusal={rights.refusal("READ")} onClick={() => reset.open({})}>
+            Reset offsets
+          </GuardedButton>
+        )}
+        {data && (
+          <DialogButton label="Delete group" class="danger" refusal={rights.refusal("DELETE")}>
             {(close) => <DeleteGroup group={data} onDone={() => location.assign(href(["groups"]))} onClose={close} />}
           </DialogButton>
         )}
@@ -163,7 +183,7 @@ export function GroupPage({ id }: { id: string }): VNode {
               <Members members={group.members} />
             </Card>
             <Card title="Offsets">
-              <Offsets group={group} onReset={reset.open} />
+              <Offsets group={group} refusal={rights.refusal("READ")} onReset={reset.open} />
             </Card>
             <Card title="Last rebalances">
               <Rebalances id={id} />

@@ -7,6 +7,7 @@ import { integer } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
 import { useDialog } from "../../parts/dialog";
 import { Search } from "../../parts/fields";
+import { GuardedButton } from "../../parts/guarded";
 import { Name, PageHeader } from "../../parts/layout";
 import { Empty, Loaded, Loading } from "../../parts/states";
 import { type Column, PAGE_SIZE, pageOf, Pager, Table } from "../../parts/table";
@@ -42,9 +43,9 @@ function columnsOf(sort: string, onDelete: (group: Group) => void): Column<Group
       class: "number",
       cell: (group) =>
         group.state === "Empty" && (
-          <button class="small" aria-label={`Delete ${group.id}`} onClick={() => onDelete(group)}>
+          <GuardedButton class="small" aria-label={`Delete ${group.id}`} onClick={() => onDelete(group)}>
             Delete
-          </button>
+          </GuardedButton>
         ),
     },
   ];

@@ -5,6 +5,7 @@ import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { type Address, links, parseInteger } from "../../lib/address";
 import { time } from "../../lib/format";
+import type { Rights } from "../../lib/rights";
 import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox, Select, submitted, TextField } from "../../parts/fields";
@@ -106,7 +107,7 @@ function FormatChoice({ query, messages }: { query: Query; messages: string[] })
   );
 }
 
-export function Records({ topic, address }: { topic: string; address: Address }): VNode {
+export function Records({ topic, rights, address }: { topic: string; rights: Rights; address: Address }): VNode {
   const query = queryOf(address.query);
   const follow = address.query.has("follow");
   const { data: formats = { registry: false, messages: [] } } = usePoll<Api["RecordFormats"]>(
@@ -128,10 +129,10 @@ export function Records({ topic, address }: { topic: string; address: Address })
           <button aria-pressed={follow} onClick={() => changeQuery({ follow: !follow || undefined })}>
             Follow
           </button>
-          <DialogButton label="Produce">
+          <DialogButton label="Produce" refusal={rights.refusal("WRITE")}>
             {(close) => <ProduceRecord topic={topic} formats={formats} onDone={onProduced} onClose={close} />}
           </DialogButton>
-          <DialogButton label="Trim" class="danger">
+          <DialogButton label="Trim" refusal={rights.refusal("DELETE")} class="danger">
             {(close) => <TrimRecords topic={topic} partition={query.partition} onDone={reread} onClose={close} />}
           </DialogButton>
         </div>

@@ -5,6 +5,7 @@ import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { type Address, links, queryText } from "../../lib/address";
 import { bytes, compact, counted, integer } from "../../lib/format";
+import type { Rights } from "../../lib/rights";
 import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox } from "../../parts/fields";
@@ -99,7 +100,7 @@ function Grid({ topic }: { topic: Api["Topic"] }): VNode {
   return <Table class="grid" columns={columns} rows={topic.partitions} rowKey={({ partition }) => partition} />;
 }
 
-export function Partitions({ topic, address }: { topic: string; address: Address }): VNode {
+export function Partitions({ topic, rights, address }: { topic: string; rights: Rights; address: Address }): VNode {
   const page = pageOf(address);
   const problems = address.query.has("problems");
   const polled = usePoll<Api["Topic"]>(topicPath(topic, queryText({ from: page.from, limit: PAGE_SIZE, problems })));
@@ -116,7 +117,7 @@ export function Partitions({ topic, address }: { topic: string; address: Address
                 onChange={(checked) => changeQuery({ problems: checked || undefined, from: undefined })}
               />
               <div class="actions">
-                <DialogButton label="Add partitions">
+                <DialogButton label="Add partitions" refusal={rights.refusal("ALTER")}>
                   {(close) => (
                     <AddPartitions
                       topic={topic}

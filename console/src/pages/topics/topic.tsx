@@ -1,6 +1,9 @@
 import type { VNode } from "preact";
+import { useContext } from "preact/hooks";
 import { topicPath } from "../../api/client";
+import { ConsoleContext } from "../../api/context";
 import { usePoll } from "../../api/use_poll";
+import { useTopicRights } from "../../api/use_rights";
 import { type Address, href, links } from "../../lib/address";
 import { Configs } from "../../parts/configs";
 import { DialogButton } from "../../parts/dialog";
@@ -15,6 +18,10 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
   const tab = ["records", "consumers", "configuration"].find((name) => name === address.path[2]);
   const parent = { label: "Topics", href: href(["topics"]) };
   const { error, refresh } = usePoll(topicPath(topic, "?limit=1"), null);
+  const rights = useTopicRights(topic);
+  const { cluster } = useContext(ConsoleContext);
+  // Delete on the cluster is enough too, but no response reports it. It comes with All, which includes Alter.
+  const deletionRefusal = cluster.denies("ALTER") ? rights.refusal("DELETE") : null;
   if (error?.status === 404)
     return (
       <>
@@ -27,10 +34,16 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
   return (
     <>
       <PageHeader title={topic} parent={parent}>
-        <a class="button" href={links.reassignments({ topics: topic })}>
-          Reassign
-        </a>
-        <DialogButton label="Delete topic" class="danger">
+        {cluster.denies("DESCRIBE") ? (
+          <button aria-disabled title="You need Alter on the cluster.">
+            Reassign
+          </button>
+        ) : (
+          <a class="button" href={links.reassignments({ topics: topic })}>
+            Reassign
+          </a>
+        )}
+        <DialogButton label="Delete topic" class="danger" refusal={deletionRefusal}>
           {(close) => <DeleteTopic topic={topic} onClose={close} />}
         </DialogButton>
       </PageHeader>
@@ -42,11 +55,11 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
           { label: "Configuration", href: href(["topics", topic, "configuration"]), current: tab === "configuration" },
         ]}
       />
-      {tab === undefined && <Partitions topic={topic} address={address} />}
-      {tab === "records" && <Records topic={topic} address={address} />}
+      {tab === undefined && <Partitions topic={topic} rights={rights} address={address} />}
+      {tab === "records" && <Records topic={topic} rights={rights} address={address} />}
       {tab === "consumers" && <GroupList topic={topic} address={address} />}
       {tab === "configuration" && (
-        <Configs owner={{ kind: "topic", name: topic, path: topicPath(topic, "/configs") }} address={address} />
+        <Configs owner={{ kind: "topic", name: topic, path: topicPath(topic, "/configs"), rights }} address={address} />
       )}
     </>
   );
