@@ -948,8 +948,8 @@ components:
               read_only_reason:
                 description: |
                   `restart`: only the broker's file can set the key. `cluster`, `broker`, `listener`: it can be set only at that level.
-                  `unsupported`: Moldau accepts only its default.
-                enum: [restart, cluster, broker, listener, unsupported]
+                  `unsupported`: Moldau accepts only its default. `feature`: the cluster needs a feature upgrade first.
+                enum: [restart, cluster, broker, listener, unsupported, feature]
               removable: {type: boolean, description: "The value is set on this resource, and can be deleted."}
               documentation: {type: [string, "null"]}
               synonyms:

@@ -12,6 +12,7 @@ import { replaceAddress, useAddress } from "./lib/use_address";
 import { AccessPage } from "./pages/access/access";
 import { BrokerPage } from "./pages/brokers/broker";
 import { BrokersPage } from "./pages/brokers/brokers";
+import { DefaultsPage } from "./pages/brokers/defaults";
 import { ControllerPage } from "./pages/controller/controller";
 import { GroupPage } from "./pages/groups/group";
 import { GroupsPage } from "./pages/groups/groups";
@@ -29,6 +30,7 @@ const SECTIONS = [
   { label: "Groups", paths: ["groups", "group"] },
   { label: "Transactions", paths: ["transactions"] },
   { label: "Brokers", paths: ["brokers"] },
+  { label: "Cluster defaults", paths: ["defaults"] },
   { label: "Controller", paths: ["controller"] },
   { label: "Access", paths: ["access"] },
 ];
@@ -45,6 +47,7 @@ function Page({ address }: { address: Address }): VNode {
   if (section === "transactions") return <TransactionsPage />;
   if (section === "brokers" && name !== undefined) return <BrokerPage key={name} id={name} address={address} />;
   if (section === "brokers") return <BrokersPage />;
+  if (section === "defaults") return <DefaultsPage address={address} />;
   if (section === "access") return <AccessPage address={address} />;
   if (section === "controller") return <ControllerPage address={address} />;
   return (

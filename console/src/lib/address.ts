@@ -40,6 +40,7 @@ export function parseInteger(text: string | null): number | undefined {
 
 export const links = {
   broker: (id: number | string, ...tab: string[]): string => href(["brokers", String(id), ...tab]),
+  defaults: (query: Query = {}): string => href(["defaults"], query),
   topic: (topic: string): string => href(["topics", topic]),
   records: (topic: string, query: Query = {}): string => href(["topics", topic, "records"], query),
   group: (id: string): string => href(["group"], { id }),

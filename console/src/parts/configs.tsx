@@ -1,11 +1,11 @@
-// The configuration of a topic or a broker, with the source of each value.
+// The configuration of a topic, a broker or the cluster, with the source of each value.
 import type { VNode } from "preact";
 import { useContext, useState } from "preact/hooks";
 import { call } from "../api/client";
 import { ConsoleContext } from "../api/context";
 import type { Api } from "../api/types";
 import { usePoll } from "../api/use_poll";
-import { type Address, parseInteger } from "../lib/address";
+import { type Address, links, parseInteger } from "../lib/address";
 import { bytes, duration } from "../lib/format";
 import type { Rights } from "../lib/rights";
 import { changeQuery } from "../lib/use_address";
@@ -19,7 +19,7 @@ import { type Column, PagedTable, Table } from "./table";
 type Config = Api["ConfigList"]["configs"][number];
 
 interface Owner {
-  kind: "topic" | "broker";
+  kind: "topic" | "broker" | "cluster";
   name: string;
   /** Of its configuration in the API. */
   path: string;
@@ -28,7 +28,11 @@ interface Owner {
 }
 
 const INTERVAL_MS = 10_000;
-const OWN_SOURCES = { topic: "DYNAMIC_TOPIC_CONFIG", broker: "DYNAMIC_BROKER_CONFIG" };
+const OWN_SOURCES = {
+  topic: "DYNAMIC_TOPIC_CONFIG",
+  broker: "DYNAMIC_BROKER_CONFIG",
+  cluster: "DYNAMIC_DEFAULT_BROKER_CONFIG",
+};
 /** By precedence. */
 const SOURCES: Record<string, string> = {
   DYNAMIC_TOPIC_CONFIG: "This topic",
@@ -37,8 +41,15 @@ const SOURCES: Record<string, string> = {
   STATIC_BROKER_CONFIG: "Broker’s file",
   DEFAULT_CONFIG: "Default",
 };
+const READ_ONLY_REASONS = {
+  restart: "Needs a restart",
+  broker: "Set per broker",
+  listener: "Set per listener",
+  unsupported: "Not supported",
+  feature: "Needs a feature upgrade",
+};
 /** A change of these can delete records. */
-const DESTRUCTIVE = /retention|cleanup\.policy|compaction|unclean/;
+const DESTRUCTIVE = /retention|cleanup\.(policy|paused)|compaction|unclean/;
 
 function sourceLabel(source: string): string {
   return SOURCES[source] ?? source;
@@ -54,22 +65,33 @@ function Value({ value }: { value: string | null }): VNode {
   return <code>{value === null ? <span class="muted">null</span> : <Name text={value} />}</code>;
 }
 
+function ReadOnly({ config: { name, read_only_reason: reason } }: { config: Config }): VNode {
+  if (reason === "cluster") return <a href={links.defaults({ search: name })}>Set for the cluster</a>;
+  return <span class="muted">{reason && READ_ONLY_REASONS[reason]}</span>;
+}
+
 function EditConfig(props: { owner: Owner; config: Config; onDone: () => void; onClose: () => void }): VNode {
   const { owner, config } = props;
   const [value, setValue] = useState(config.value ?? "");
-  const [inherit, setInherit] = useState(false);
+  const [inherit, setInherit] = useState(config.read_only);
   const save = async (): Promise<void> => {
     await call("PATCH", owner.path, { configs: { [config.name]: inherit ? null : value } });
     props.onDone();
   };
   const confirm = DESTRUCTIVE.test(config.name) ? owner.name : undefined;
   return (
-    <Dialog title={config.name} verb="Save" confirm={confirm} submit={save} onClose={props.onClose}>
+    <Dialog
+      title={config.name}
+      verb={config.read_only ? "Remove" : "Save"}
+      confirm={confirm}
+      submit={save}
+      onClose={props.onClose}
+    >
       {config.documentation && <p>{config.documentation}</p>}
       {!inherit && (
         <TextField label="Value" kind={config.sensitive ? "password" : "text"} value={value} onChange={setValue} />
       )}
-      {config.source === OWN_SOURCES[owner.kind] && (
+      {config.removable && !config.read_only && (
         <Checkbox label={`Remove this ${owner.kind}’s own value`} checked={inherit} onChange={setInherit} />
       )}
       {config.synonyms.length > 0 && (
@@ -109,22 +131,31 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
     },
     {
       title: "Source",
-      cell: (config) => <Badge tone={isOwn(config) ? "info" : "plain"}>{sourceLabel(config.source)}</Badge>,
+      cell: (config) => (
+        <Badge tone={isOwn(config) ? "info" : "plain"}>
+          {owner.kind === "cluster" && !isOwn(config) ? "Not set" : sourceLabel(config.source)}
+        </Badge>
+      ),
     },
     {
       title: "Change",
       class: "number",
-      cell: (config) =>
-        !config.read_only && (
+      cell: (config) => {
+        // Apache Kafka may have stored a value that Moldau would refuse.
+        const isLeftOver = config.removable && config.read_only_reason !== undefined;
+        if (config.read_only && !isLeftOver) return <ReadOnly config={config} />;
+        const verb = config.read_only ? "Remove" : "Edit";
+        return (
           <GuardedButton
             refusal={refusal}
             class="small"
-            aria-label={`Edit ${config.name}`}
+            aria-label={`${verb} ${config.name}`}
             onClick={() => editor.open(config)}
           >
-            Edit
+            {verb}
           </GuardedButton>
-        ),
+        );
+      },
     },
   ];
   return (

@@ -29,6 +29,7 @@ std::optional<std::string_view> read_only_reason(const config::Key& key, const E
   if (scope.is_one_broker && (is_cluster_key(key.name) || key.name == kQuorumRequiredAcks ||
                               key.name == kQuorumAcksOptIn || is_min_isr_of_elr(key.name, scope)))
     return "cluster";
+  if (key.name == kQuorumRequiredAcks && !scope.has_quorum_acks) return "feature";
   return std::nullopt;
 }
 

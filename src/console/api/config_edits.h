@@ -12,6 +12,7 @@ struct EditScope {
   bool is_one_broker = true;  // false: the cluster's defaults
   bool runs_moldau = true;    // Apache Kafka can change more keys while it runs
   bool has_elr = true;
+  bool has_quorum_acks = true;
 };
 
 // A `read_only_reason` of console/openapi.yaml, or nothing if the key can be set.

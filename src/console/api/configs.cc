@@ -95,9 +95,9 @@ Status send_config_change(client::Cluster& cluster, const client::ConfigResource
 }
 
 // DescribeConfigs lists only the cluster's defaults that are set.
-void add_unset_defaults(std::vector<client::ConfigEntry>& entries, const EditScope& scope) {
+void add_unset_defaults(std::vector<client::ConfigEntry>& entries) {
   for (const config::Key& key : config::broker_keys()) {
-    if (key.effect == config::Effect::kNone || read_only_reason(key, scope) ||
+    if (key.effect == config::Effect::kNone || read_only_reason(key, {.is_one_broker = false}) ||
         std::ranges::find(entries, key.name, &client::ConfigEntry::name) != entries.end())
       continue;
     client::ConfigEntry& entry = entries.emplace_back();
@@ -118,8 +118,9 @@ Result<json::Object> get_broker_keys(const Call& call, std::optional<BrokerId> b
   const BrokerRegistration* registered = broker ? call.image.broker(*broker) : nullptr;
   const EditScope scope{.is_one_broker = broker.has_value(),
                         .runs_moldau = !registered || registered->features.contains(kMoldauFeature),
-                        .has_elr = call.image.feature_level(kEligibleLeaderReplicasFeature) > 0};
-  if (!broker) add_unset_defaults(entries, scope);
+                        .has_elr = call.image.feature_level(kEligibleLeaderReplicasFeature) > 0,
+                        .has_quorum_acks = call.image.feature_level(kQuorumAcksFeature) > 0};
+  if (!broker) add_unset_defaults(entries);
   json::Array configs;
   for (const client::ConfigEntry& entry : entries) {
     json::Object shown = config_entry_to_json(entry);
