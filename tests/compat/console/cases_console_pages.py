@@ -51,6 +51,7 @@ def console_shows_a_placeholder_being_filled(context):
         picture(page, "create-topic")
         fill(page, Name="payments")
         submit(page, "Create")
+        follow(page, "Partitions")
         expect(page.locator(".replica.placeholder")).to_have_count(2)
         picture(page, "topic-placeholders")
 
@@ -86,6 +87,7 @@ def console_shows_nothing_green_that_it_cannot_check(context):
         follow(page, "Topics")
         expect(page.locator("tbody .badge")).to_have_text("Unconfirmed")
         follow(page, "orders")
+        follow(page, "Partitions")
         expect(page.get_by_text("Leader, silent")).to_have_count(2)
         picture(page, "topic-no-controller")
         with stalled(cluster.brokers[1]):
@@ -210,6 +212,7 @@ def console_manages_topics_by_keyboard(context):
         page.keyboard.press("Enter")
         type_and_enter(page, "clicks", "2", "3")
         expect(page.get_by_role("heading", level=1)).to_have_text("clicks")
+        follow(page, "Partitions")
         button(page, "Add partitions").press("Enter")
         page.keyboard.press("Control+a")
         type_and_enter(page, "51", "clicks")
@@ -218,6 +221,8 @@ def console_manages_topics_by_keyboard(context):
         button(page, "Next").press("Enter")
         expect(page.locator(".grid tbody tr")).to_have_count(1)
         expect(button(page, "Next")).to_be_focused()
+        page.goto("/#/topics/clicks?problems=true")
+        expect(page.get_by_label("Only those with problems")).to_be_checked()
 
         follow(page, "Configuration")
         button(page, "Edit retention.ms").press("Enter")
@@ -225,6 +230,7 @@ def console_manages_topics_by_keyboard(context):
         picture(page, "edit-configuration")
         submit(page, "Save", confirm="clicks")
         expect(page.get_by_role("row").nth(1).get_by_role("cell")).to_have_text(["retention.ms", "3600000 1 h", "This topic", "Edit"])
+        expect(page.locator(".facts")).to_contain_text("Retention1 h")
         picture(page, "configuration")
 
         rdkafka.create(cluster, "audit", 1)

@@ -341,3 +341,15 @@ def console_reports_only_the_denials_that_it_knows(context):
     assert denied("group", id="audit") == ["", "READ DELETE DESCRIBE", "READ DELETE"]
     assert refusal(alice.delete, "/topics/orders") == DENIED
     assert refusal(bob.delete, "/group", id="audit")[0] == 403
+
+
+@case()
+def console_sums_up_a_topic_within_the_rights_of_the_user(context):
+    node = secured_node(context)
+    for partition in range(2):
+        rdkafka.produce_all(node, "orders", [{"value": "v"}] * 3, partition)
+    admin, alice = (Console(node).log_in(user, "secret") for user in ("admin", "alice"))
+    size, = (topic["size_bytes"] for topic in admin.get("/topics")["topics"] if topic["name"] == "orders")
+    summaries = [api.get("/topics/orders/summary", size=True) for api in (admin, alice)]
+    assert size and [(summary["end_offsets"], summary["size_bytes"]) for summary in summaries] == [(6, size), (6, None)]
+    assert refusal(alice.get, "/topics/salaries/summary") == DENIED

@@ -16,7 +16,7 @@ import { CreateTopic } from "./dialogs";
 /** Unconfirmed: a leader did not respond, and the controller may not have acted on that yet. */
 type Topic = Api["TopicList"]["topics"][number] & { unconfirmed?: boolean };
 
-function Status({ topic }: { topic: Topic }): VNode {
+export function TopicStatus({ topic }: { topic: Topic }): VNode {
   const { offline, under_replicated: behind, placeholders } = topic;
   return (
     <span class="badges">
@@ -48,7 +48,7 @@ const COLUMNS: SortedColumn[] = [
   {
     key: "status",
     title: "Status",
-    cell: (t) => <Status topic={t} />,
+    cell: (t) => <TopicStatus topic={t} />,
     rank: (t) => t.offline * 1e10 + t.under_replicated * 1e5 + t.placeholders,
   },
   {
