@@ -6,7 +6,7 @@ export type Data = NonNullable<Api["Data"]>;
 
 const MAX_JSON_DEPTH = 40; // indentation makes the text grow with the square of the depth
 const BYTES_PER_LINE = 16;
-const PREVIEW_LENGTH = 200;
+const PREVIEW_LENGTH = 300;
 
 export function bytesOf(data: Data): Uint8Array {
   if (data.text !== undefined) return new TextEncoder().encode(data.text);

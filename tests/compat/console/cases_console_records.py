@@ -353,3 +353,50 @@ def console_sums_up_a_topic_within_the_rights_of_the_user(context):
     summaries = [api.get("/topics/orders/summary", size=True) for api in (admin, alice)]
     assert size and [(summary["end_offsets"], summary["size_bytes"]) for summary in summaries] == [(6, size), (6, None)]
     assert refusal(alice.get, "/topics/salaries/summary") == DENIED
+
+
+@case()
+def console_filters_by_decoded_fields_within_the_rights_of_the_user(context):
+    with node_with_schemas(context) as node:
+        admin, alice = (Console(node).log_in(user, "secret") for user in ("admin", "alice"))
+
+        def found(api, *where):
+            return [record["offset"] for record in api.post("/topics/orders/records/read", {"start": "oldest", "where": where})["records"]]
+        assert [found(alice, {"path": ["id"], "op": "=", "value": str(number)}) for number in (LARGEST, LARGEST - 1)] == [[0], []]
+        bonus = {"op": "~", "value": "BONUS"}
+        assert (found(admin, bonus), found(alice, bonus)) == ([4], [])
+        for where in ([bonus] * 9, ["id=1"], *([bonus | wrong] for wrong in ({"op": "<>"}, {"part": "x"}, {"value": 1}, {"path": ["a"] * 17}))):
+            assert refusal(found, alice, *where) == (400, "INVALID_REQUEST")
+
+
+@case(full=True)
+def console_opens_a_topic_on_records_with_field_filters_and_columns(context):
+    node = context.new_broker().start()
+    rdkafka.create(node, "orders")
+    orders = [{"key": f"order-{n}", "value": json.dumps({
+        "id": LARGEST + n, "total": n * 1.5, "paid": n % 2 == 0, "user": {"city": "Brno" if n % 3 else "Český Krumlov"}, MARKUP: MARKUP})}
+        for n in range(200)]
+    rdkafka.produce_all(node, "orders", orders)
+    with console_of(node, "topics/orders") as page:
+        rows, cells, facts = page.locator("tr.record"), page.locator(".record-field"), page.locator(".facts dd")
+        expect(rows.first.locator(".json-number").first).to_have_text(str(LARGEST + 199))
+        assert rows.first.locator(".record-value").bounding_box()["width"] > rows.first.bounding_box()["width"] / 2
+        expect(facts).to_contain_text(["KiB", "0/s", "7 days"])
+        rdkafka.produce_all(node, "orders", orders[100:])
+        expect(facts.nth(1)).not_to_have_text("0/s")
+        picture(page, "topic-records")
+
+        fill(page, Where="total is 3")
+        button(page, "Read").click()
+        expect(page.get_by_role("alert")).to_contain_text("Write conditions as in")
+        fill(page, Where=f'id < {LARGEST + 7} and user.city = "Český Krumlov" and @key != order-0')
+        button(page, "Read").click()
+        expect(rows).to_have_count(2)
+        for field in ("id", json.dumps(MARKUP)):
+            page.get_by_label("Add a column").select_option(field)
+        page.reload()
+        expect(cells).to_have_text([str(LARGEST + 6), json.dumps(MARKUP), str(LARGEST + 3), json.dumps(MARKUP)])
+        button(page, f"Remove column {json.dumps(MARKUP)}").click()
+        expect(cells).to_have_count(2)
+        rows.first.click()
+        picture(page, "record-fields")

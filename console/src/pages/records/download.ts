@@ -24,6 +24,7 @@ async function completed({ topic, topicId, query }: Origin, record: Api["Record"
     partition,
     offset,
     filter: "",
+    where: [],
     limit: 1,
     whole: true,
   });

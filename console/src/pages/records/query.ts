@@ -2,6 +2,7 @@
 import { call, topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
 import { parseInteger } from "../../lib/address";
+import { parseConditions } from "./fields";
 
 export const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
 
@@ -20,10 +21,16 @@ export function queryOf(parameters: URLSearchParams): Query {
     const text = parameters.get(name);
     if (text) query[name] = text;
   }
+  const where = parseConditions(parameters.get("where") ?? "");
+  if (where?.length) query.where = where;
   const limit = parseInteger(parameters.get("limit"));
   if (limit !== undefined) query.limit = limit;
   if (parameters.has("read_committed")) query.read_committed = true;
   return query;
+}
+
+export function isFiltered({ filter, where }: Query): boolean {
+  return Boolean(filter ?? where);
 }
 
 export function readRecords(

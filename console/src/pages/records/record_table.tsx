@@ -3,8 +3,11 @@ import { useMemo, useState } from "preact/hooks";
 import type { Api } from "../../api/types";
 import { bytesOf, type Data, hexDump, indentJson, isReadable, preview, textOf } from "../../lib/data";
 import { bytes, capitalized, time, visible } from "../../lib/format";
+import { looksLikeJson } from "../../lib/json_tokens";
+import { Json } from "../../parts/json";
 import { Name } from "../../parts/layout";
 import { Badge, Notice } from "../../parts/states";
+import { FieldCells, FieldHeaders } from "./columns";
 import { recordKey } from "./kept";
 import { NUMBERS } from "./query";
 
@@ -23,10 +26,11 @@ function jsonOf({ decoded, text }: Data): string | null {
 function Preview({ data }: { data: Api["Data"] }): VNode {
   if (data === null) return <span class="muted">null</span>;
   if (data.size === 0 && !data.decoded) return <span class="muted">(empty)</span>;
+  const text = preview(data);
   return (
     <>
       {data.decode_error !== undefined && <Badge tone="warn">Not decoded</Badge>}
-      <code class={isReadable(data) ? undefined : "muted"}>{preview(data)}</code>
+      <code class={isReadable(data) ? undefined : "muted"}>{looksLikeJson(text) ? <Json text={text} /> : text}</code>
     </>
   );
 }
@@ -55,7 +59,9 @@ function Viewer({ title, data }: { title: string; data: Data }): VNode {
         </div>
       </header>
       {reason !== undefined && <Notice tone="warn">{capitalized(visible(reason))}</Notice>}
-      <pre tabIndex={0}>{view === "JSON" ? json : view === "Text" ? textOf(data) : hexDump(bytesOf(data))}</pre>
+      <pre tabIndex={0}>
+        {view === "JSON" ? <Json text={json ?? ""} /> : view === "Text" ? textOf(data) : hexDump(bytesOf(data))}
+      </pre>
     </section>
   );
 }
@@ -94,7 +100,14 @@ function Details({ record }: { record: Api["Record"] }): VNode {
   );
 }
 
-function Row({ record, selected, select }: { record: Api["Record"]; selected: boolean; select: Select }): VNode {
+interface RowProps {
+  record: Api["Record"];
+  columns: string[];
+  selected: boolean;
+  select: Select;
+}
+
+function Row({ record, columns, selected, select }: RowProps): VNode {
   const [open, setOpen] = useState(false);
   // A page has hundreds of rows, and following renders it every second.
   return useMemo(
@@ -118,30 +131,34 @@ function Row({ record, selected, select }: { record: Api["Record"]; selected: bo
           <td>
             <Preview data={record.key} />
           </td>
-          <td>
-            <Preview data={record.value} />
+          <FieldCells record={record} columns={columns} />
+          <td class="record-value">
+            <div>
+              <Preview data={record.value} />
+            </div>
           </td>
         </tr>
         {open && (
           <tr class="record-details">
-            <td colSpan={5}>
+            <td colSpan={5 + columns.length}>
               <Details record={record} />
             </td>
           </tr>
         )}
       </>
     ),
-    [record, open, selected, select],
+    [record, columns, open, selected, select],
   );
 }
 
 interface RecordTableProps {
   records: Api["Record"][];
+  columns: string[];
   selection: ReadonlySet<Api["Record"]>;
   select: Select;
 }
 
-export function RecordTable({ records, selection, select }: RecordTableProps): VNode {
+export function RecordTable({ records, columns, selection, select }: RecordTableProps): VNode {
   const all = records.every((record) => selection.has(record));
   return (
     <div class="scroller">
@@ -152,16 +169,24 @@ export function RecordTable({ records, selection, select }: RecordTableProps): V
               <input type="checkbox" aria-label="Select all" checked={all} onChange={() => select(records, !all)} />
               Offset
             </th>
-            {["Partition", "Time", "Key", "Value"].map((title) => (
+            {["Partition", "Time", "Key"].map((title) => (
               <th key={title} scope="col">
                 {title}
               </th>
             ))}
+            <FieldHeaders columns={columns} />
+            <th scope="col">Value</th>
           </tr>
         </thead>
         <tbody>
           {records.map((record) => (
-            <Row key={recordKey(record)} record={record} selected={selection.has(record)} select={select} />
+            <Row
+              key={recordKey(record)}
+              record={record}
+              columns={columns}
+              selected={selection.has(record)}
+              select={select}
+            />
           ))}
         </tbody>
       </table>

@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
@@ -10,12 +10,15 @@ import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox, Select, submitted, TextField } from "../../parts/fields";
 import { Notice } from "../../parts/states";
+import { parseColumns, parseConditions } from "./fields";
 import { ProduceRecord } from "./produce";
 import { NUMBERS, type Query, queryOf, STARTS } from "./query";
 import { Results } from "./results";
 import { TrimRecords } from "./trim";
 
 const COUNTS = { 50: "50", 200: "200", 500: "500" };
+const WHERE_HELP =
+  'Write conditions as in: items.0.price >= 10 and name = "Ada L" and @key ~ order. The operators are =, !=, <, <=, >, >= and ~ (contains).';
 
 function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition" | "limit" | "filter", string> {
   return {
@@ -30,10 +33,17 @@ function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition"
   };
 }
 
-function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNode {
+interface QueryFormProps {
+  query: Query;
+  /** The conditions, as the user typed them. */
+  where: string;
+  onRead: () => void;
+}
+
+function QueryForm({ query, where, onRead }: QueryFormProps): VNode {
   // The draft follows the address without a new form, which would lose the focus.
-  const version = JSON.stringify(query);
-  const fresh = { ...draftOf(query), committed: query.read_committed ?? false, version };
+  const version = JSON.stringify([query, where]);
+  const fresh = { ...draftOf(query), committed: query.read_committed ?? false, where, version };
   const [kept, setKept] = useState(fresh);
   const draft = kept.version === version ? kept : fresh;
   if (draft !== kept) setKept(draft);
@@ -49,6 +59,7 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
       partition: parseInteger(draft.partition),
       limit: parseInteger(draft.limit),
       filter: draft.filter || undefined,
+      where: draft.where.trim() || undefined,
       read_committed: draft.committed || undefined,
     });
     onRead();
@@ -70,11 +81,12 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
         onChange={set("partition")}
       />
       <Select label="Count" options={COUNTS} value={draft.limit || "50"} onChange={set("limit")} />
+      <TextField label="Filter" placeholder="Text anywhere" value={draft.filter} onChange={set("filter")} />
       <TextField
-        label="Filter"
-        placeholder="Text in the key, value or headers"
-        value={draft.filter}
-        onChange={set("filter")}
+        label="Where"
+        placeholder="total > 10 and user.city = Brno"
+        value={draft.where}
+        onChange={set("where")}
       />
       <Checkbox label="Committed only" checked={draft.committed} onChange={set("committed")} />
       <button class="primary">Read</button>
@@ -109,6 +121,9 @@ function FormatChoice({ query, messages }: { query: Query; messages: string[] })
 
 export function Records({ topic, rights, address }: { topic: string; rights: Rights; address: Address }): VNode {
   const query = queryOf(address.query);
+  const where = address.query.get("where") ?? "";
+  const listed = address.query.get("columns") ?? "";
+  const columns = useMemo(() => parseColumns(listed), [listed]);
   const follow = address.query.has("follow");
   const { data: formats = { registry: false, messages: [] } } = usePoll<Api["RecordFormats"]>(
     topicPath(topic, "/records/formats"),
@@ -123,8 +138,9 @@ export function Records({ topic, rights, address }: { topic: string; rights: Rig
   };
   return (
     <section class="card">
+      <QueryForm query={query} where={where} onRead={reread} />
       <div class="record-tools">
-        <QueryForm query={query} onRead={reread} />
+        <FormatChoice query={query} messages={formats.messages} />
         <div class="actions">
           <button aria-pressed={follow} onClick={() => changeQuery({ follow: !follow || undefined })}>
             Follow
@@ -137,7 +153,6 @@ export function Records({ topic, rights, address }: { topic: string; rights: Rig
           </DialogButton>
         </div>
       </div>
-      <FormatChoice query={query} messages={formats.messages} />
       {produced && (
         <Notice tone="good">
           Produced to{" "}
@@ -147,7 +162,11 @@ export function Records({ topic, rights, address }: { topic: string; rights: Rig
           .
         </Notice>
       )}
-      <Results key={JSON.stringify([query, round])} topic={topic} query={query} follow={follow} />
+      {parseConditions(where) ? (
+        <Results key={JSON.stringify([query, round])} topic={topic} query={query} follow={follow} columns={columns} />
+      ) : (
+        <Notice tone="bad">{WHERE_HELP}</Notice>
+      )}
     </section>
   );
 }

@@ -4,38 +4,46 @@ import type { Api } from "../../api/types";
 import { useAction } from "../../api/use_action";
 import { counted, integer } from "../../lib/format";
 import { Empty, ErrorNotice, Failure, Loading, Notice, Warnings } from "../../parts/states";
+import { AddColumn } from "./columns";
 import { download } from "./download";
 import { MAX_KEPT, type RecordsState } from "./kept";
-import type { Query } from "./query";
+import { isFiltered, type Query } from "./query";
 import { RecordTable } from "./record_table";
 import { useRecords } from "./use_records";
 
 function NoRecords({ query, follow, state }: { query: Query; follow: boolean; state: RecordsState }): VNode {
   if (state.page?.warnings.length && !state.scanned) return <Empty title="No records could be read" />;
   if (follow) return <Empty title="Waiting for records" />;
-  if (query.read_committed && !query.filter)
+  if (query.read_committed && !isFiltered(query))
     return (
       <Empty title="No committed records here">
         An open transaction hides all later records of its partition. Turn off “Committed only” to see them.
       </Empty>
     );
-  if (!query.filter) return <Empty title="No records here">The Partitions tab has the range of offsets.</Empty>;
+  if (!isFiltered(query)) return <Empty title="No records here">The Partitions tab has the range of offsets.</Empty>;
   if (!state.older.length && !state.remaining) return <Empty title="No record matches" />;
   return <Empty title="No record matches so far">Read on to search more of the topic.</Empty>;
 }
 
 function summaryOf({ records, scanned, remaining }: RecordsState, query: Query, newestFirst: boolean): string {
-  if (!records.length && !query.filter) return "";
+  if (!records.length && !isFiltered(query)) return "";
   const parts = [
     counted(records.length, "record") + (records.length === MAX_KEPT ? " (the page keeps no more)" : ""),
     newestFirst && "newest first",
-    query.filter && `${integer(scanned)} searched`,
+    isFiltered(query) && `${integer(scanned)} searched`,
     remaining > 0 && `${counted(remaining, "offset")} to the end`,
   ];
   return parts.filter(Boolean).join(" · ");
 }
 
-export function Results({ topic, query, follow }: { topic: string; query: Query; follow: boolean }): VNode {
+interface ResultsProps {
+  topic: string;
+  query: Query;
+  follow: boolean;
+  columns: string[];
+}
+
+export function Results({ topic, query, follow, columns }: ResultsProps): VNode {
   const state = useRecords(topic, query, follow);
   const { records, page, busy, error, more } = state;
   const saving = useAction();
@@ -72,6 +80,7 @@ export function Results({ topic, query, follow }: { topic: string; query: Query;
       )}
       <div class="pager">
         <span class="muted">{summaryOf(state, query, newestFirst)}</span>
+        <AddColumn records={records} columns={columns} />
         {newestFirst ? newer : older}
         {records.length > 0 && (
           <button title="As JSON Lines" aria-busy={saving.busy} onClick={save}>
@@ -80,7 +89,12 @@ export function Results({ topic, query, follow }: { topic: string; query: Query;
         )}
       </div>
       {records.length ? (
-        <RecordTable records={newestFirst ? [...records].reverse() : records} selection={selection} select={select} />
+        <RecordTable
+          records={newestFirst ? [...records].reverse() : records}
+          columns={columns}
+          selection={selection}
+          select={select}
+        />
       ) : (
         <NoRecords query={query} follow={follow} state={state} />
       )}
