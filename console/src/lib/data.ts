@@ -44,8 +44,9 @@ function essenceOf({ decoded, text = "" }: Data): string {
 
 /** The start of the data, for a table's cell. */
 export function preview(data: Data): string {
-  const text = essenceOf(data).slice(0, PREVIEW_LENGTH);
-  if (isReadable(data)) return visible(text);
+  const whole = essenceOf(data);
+  const text = whole.slice(0, PREVIEW_LENGTH);
+  if (isReadable(data)) return visible(text) + (text.length < whole.length ? "…" : "");
   return hex(bytesOf(data.base64 === undefined ? { text } : { base64: data.base64.slice(0, 64) }));
 }
 

@@ -34,7 +34,7 @@ function BrokerTile(props: { broker: Broker; isController: boolean; hidesTopics:
       )}
       {broker.log_dirs.map((dir) => (
         <div key={dir.path} title={dir.path}>
-          {bytes(dir.free_bytes)} free of {bytes(dir.total_bytes)}{" "}
+          {bytes(dir.free_bytes)} free <span class="unbroken">of {bytes(dir.total_bytes)}</span>{" "}
           {dir.free_bytes < LOW_SPACE * dir.total_bytes && <Badge tone="warn">Low</Badge>}
         </div>
       ))}
