@@ -340,6 +340,9 @@ def console_reports_only_the_denials_that_it_knows(context):
     assert denied("topics/salaries") == denied("topics/missing") == ["", *["READ WRITE DELETE ALTER DESCRIBE"] * 2]
     assert denied("group", id="audit") == ["", "READ DELETE DESCRIBE", "READ DELETE"]
     assert refusal(alice.delete, "/topics/orders") == DENIED
+    start = {"partition": 0, "offset": 0}
+    assert refusal(alice.post, "/topics/orders/records/trim", {"topic_id": alice.get("/topics/orders")["id"], "offsets": [start]}) == DENIED
+    assert refusal(bob.put, "/group/offsets", {"offsets": [start | {"topic": "orders"}]}, id="audit")[0] == 403
     assert refusal(bob.delete, "/group", id="audit")[0] == 403
 
 
