@@ -39,7 +39,7 @@ class _Page:
 PAGES = [
     _Page("overview", "overview", "", ".broker"),
     _Page("topics", "topics", "topics", "tbody a"),
-    _Page("partitions", "a topic of 5,000 partitions", f"topics/{LARGE}", ".grid .replica"),
+    _Page("partitions", "a topic of 5,000 partitions", f"topics/{LARGE}/partitions", ".grid .replica"),
     _Page("records", "its records", f"topics/{LARGE}/records", "tr.record"),
     _Page("follow", "its records, following", f"topics/{LARGE}/records?follow=true", "tr.record"),
     _Page("group", "its group", f"group?id={GROUP}", "[aria-label=Offsets] tbody tr"),
