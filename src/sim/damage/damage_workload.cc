@@ -143,8 +143,14 @@ class DamageWorkload final : public Workload {
           find_log_directory(cluster_, BrokerId(node.id), invariants_.partition(id));
       if (directory.empty()) continue;
       const int64_t durable_end = provably_durable_end(disk, directory);
+      // A harm can be undone only after those that lie on top of it.
+      const auto is_in_torn_part = [&, &all = harms](const Harm& harm) {
+        return std::ranges::any_of(all, [&](const Harm& torn) {
+          return torn.broker == harm.broker && torn.last >= durable_end && torn.first <= harm.last;
+        });
+      };
       for (auto harm = harms.rbegin(); harm != harms.rend(); ++harm)
-        if (harm->broker.value == node.id && harm->last >= durable_end && undo(*harm, disk, directory))
+        if (harm->broker.value == node.id && is_in_torn_part(*harm) && undo(*harm, disk, directory))
           allow(cluster_.rare(), Allowance::kTornWrite);
     }
   }
