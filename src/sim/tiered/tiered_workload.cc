@@ -81,10 +81,11 @@ class TieredWorkload final : public Workload {
   }
   const PartitionLedger& first_ledger() const { return invariants_.partitions().at(first_partition()); }
 
-  std::string first_replica_where(const std::function<bool(const ReplicaSight&)>& is_wrong) const {
+  std::string first_replica_where(const std::function<bool(const ReplicaSight&)>& is_wrong,
+                                  const ReplicaList& except = {}) const {
     const PartitionLedger& ledger = first_ledger();
     for (const auto& [broker, sight] : ledger.replicas())
-      if (ledger.registration()->replicas.contains(broker) && is_wrong(sight))
+      if (ledger.registration()->replicas.contains(broker) && !except.contains(broker) && is_wrong(sight))
         return fmt::format("{} on broker {} has the local offsets {} to {}", ledger.name(), broker.value,
                            sight.shadow.start(), sight.log_end);
     return "";
@@ -153,8 +154,10 @@ class TieredWorkload final : public Workload {
       await(
           "store outage",
           [this, end = first_ledger().committed_end()] {
+            // A new replica starts from the store, so its reassignment waits and the old ones stay.
             return first_replica_where(
-                [end](const ReplicaSight& sight) { return sight.high_watermark <= end + 20; });
+                [end](const ReplicaSight& sight) { return sight.high_watermark <= end + 20; },
+                first_ledger().registration()->adding_replicas);
           },
           kLimit);
     };
