@@ -551,5 +551,22 @@ TEST_F(HealingTest, EvensOutSizesOnlyIfAskedAndThenRests) {
   EXPECT_EQ(healer_->disk_of(BrokerId(1)).replica_bytes, 30);
 }
 
+TEST_F(HealingTest, ABrokerThatGaveUpBytesIsNotFilledByCountAgain) {
+  begin_with(c_, 2, Assignments(6, {1}));
+  healer_->disk_of = [all = disks_with(c_, {2, 2, 2, 2, 2, 2})](BrokerId id) {
+    Disk disk = all(id);
+    disk.replica_bytes += id == BrokerId(2) ? 12 : 0;
+    return disk;
+  };
+  configure(c_, "balance.min.bytes", "1");
+  configure(c_, "balance.enable", "true");
+  for (int round = 0; round < 10; ++round) {
+    // A held partition keeps broker 2 new.
+    healer_->memory.held_since[{c_.image().topic("t")->id, PartitionId(0)}] = healer_->now;
+    wait(5min);
+  }
+  EXPECT_EQ(healer_->completed, 6);
+}
+
 }  // namespace
 }  // namespace moldau::healing

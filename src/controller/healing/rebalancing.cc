@@ -163,6 +163,7 @@ void start_if_it_evens(Pass& pass, const TopicPartition& which, const LoadedPart
         planned.load.bytes >= kMaxShareOfGap * (sizes.at(from) - sizes.at(to)) ||
         !can_take(pass, which, planned.holders, place, to))
       continue;
+    pass.journal.established.insert(from);  // or it would be filled by count again
     sizes[from] -= planned.load.bytes;
     sizes[to] += planned.load.bytes;
     return move_replica(pass, Reason::kUnevenSize, which, place, to);
