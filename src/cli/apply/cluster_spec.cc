@@ -26,6 +26,7 @@ class SpecComparison {
     const std::string subject = resource_text(name);
     const ClusterSpec::Resource* old = entry_in(present_.resources, name);
     ClusterSpec::Resource missing{wanted.line};
+    if (name.first == ConfigKind::kTopic && !old) check_new_name(name.second, wanted.line);
     if (name.first == ConfigKind::kTopic)
       missing = old ? grown_topic(subject, wanted, *old) : new_topic(subject, wanted);
     for (const auto& [key, setting] : wanted.config) {
@@ -85,7 +86,46 @@ class SpecComparison {
     out_.missing.acls[acl] = line;
   }
 
+  // No request changes both at once. In between, the new policy would meet the old limit or the reverse, which may delete
+  // records that the old and the new state both keep.
+  void check_policies_against_limits() {
+    struct Lines {
+      size_t policy = 0, limit = 0;
+    };
+    std::map<std::string, Lines>
+        levels;  // all topics share one, because they inherit nothing from each other
+    for (const auto& [name, resource] : out_.missing.resources) {
+      if (resource.is_new) continue;
+      Lines& lines = levels[name.first == ConfigKind::kTopic ? "" : resource_text(name)];
+      for (const auto& [key, setting] : resource.config) {
+        if (key.ends_with("cleanup.policy")) lines.policy = setting.line;
+        if (key.contains("retention.") || key.contains("min.compaction.lag")) lines.limit = setting.line;
+      }
+    }
+    for (const auto& [level, a] : levels) {
+      if (a.policy == 0) continue;
+      for (const auto& [other, b] : levels)
+        if (level != other && b.limit > 0)
+          return refuse(
+              a.policy,
+              fmt::format(
+                  "this policy and the limit in line {} cannot change at the same moment, and records "
+                  "might be deleted in between. First apply only the one that keeps more",
+                  b.limit));
+    }
+  }
+
  private:
+  void check_new_name(const std::string& name, size_t line) {
+    if (is_made_by_brokers(name))
+      refuse(line, name + " does not exist yet. The brokers must create it, with the settings that it needs");
+    std::string in_metrics = name;
+    std::ranges::replace(in_metrics, '.', '_');
+    if (const auto [other, is_first] = new_names_.emplace(in_metrics, name); !is_first)
+      refuse(line,
+             fmt::format("topic {} collides with {}: '.' and '_' count as the same", name, other->second));
+  }
+
   ClusterSpec::Resource new_topic(const std::string& subject, const ClusterSpec::Resource& wanted) {
     const auto shown = [](int32_t count) { return count > 0 ? std::to_string(count) : "default"; };
     row("create", subject, "partitions", {}, shown(wanted.partitions));
@@ -124,6 +164,7 @@ class SpecComparison {
   const ClusterSpec& present_;
   bool replaces_passwords_;
   SpecChanges& out_;
+  std::map<std::string, std::string> new_names_;
 };
 
 }  // namespace
@@ -144,6 +185,7 @@ SpecChanges compare_specs(const ClusterSpec& wanted, const ClusterSpec& present,
   for (const auto& [entity, quota] : wanted.quotas) comparison.add(entity, quota);
   for (const auto& [name, user] : wanted.users) comparison.add(name, user);
   for (const auto& [acl, line] : wanted.acls) comparison.add(acl, line);
+  comparison.check_policies_against_limits();
   return changes;
 }
 

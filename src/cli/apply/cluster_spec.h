@@ -7,6 +7,7 @@
 #include "client/access/quotas.h"
 #include "client/access/users.h"
 #include "client/admin/configs.h"
+#include "metadata/topic_names.h"
 
 namespace moldau::cli {
 
@@ -38,6 +39,10 @@ struct ClusterSpec {
   std::map<StandardAcl, size_t> acls;  // with their lines
   std::map<QuotaEntity, Quota> quotas;
 };
+
+inline bool is_made_by_brokers(std::string_view topic) {
+  return is_internal_topic(topic) || topic == kRemoteLogMetadataTopic;
+}
 
 std::string resource_text(const ClusterSpec::ResourceName& name);  // "topic orders"
 

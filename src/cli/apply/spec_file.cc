@@ -10,6 +10,8 @@
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
 #include "cli/security/acl_selection.h"
+#include "config/auto_heal.h"
+#include "config/cluster_keys.h"
 #include "config/suggestion.h"
 #include "config/value.h"
 
@@ -228,6 +230,13 @@ Status read_file(std::string_view bytes, ClusterSpec& spec, std::vector<Error>& 
 
 using Warnings = std::vector<std::string>;
 
+// Applying it later would undo or repeat a part of that operation.
+bool belongs_to_an_operation(std::string_view key) {
+  return key.contains(".replication.throttled.") || key == "replica.alter.log.dirs.io.max.bytes.per.second" ||
+         key == "cordoned.log.dirs" || key == kDemotedBrokers || key == kAutoHealExcludedBrokers ||
+         key == kRestoringKey;
+}
+
 void write_resource(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& resource,
                     YamlNode& section, Warnings& warnings) {
   YamlNode node{Kind::kMap, name.second.empty() ? "default" : name.second}, config{Kind::kMap, "config"};
@@ -235,7 +244,7 @@ void write_resource(const ClusterSpec::ResourceName& name, const ClusterSpec::Re
   if (resource.replication_factor > 0)
     node.add("replication-factor", std::to_string(resource.replication_factor));
   for (const auto& [key, setting] : resource.config) {
-    if (key.contains(".replication.throttled.")) continue;  // they belong to a reassignment
+    if (belongs_to_an_operation(key)) continue;
     if (setting.value)
       config.add(key, *setting.value);
     else

@@ -76,5 +76,13 @@ TEST(SpecFile, ANewPasswordReplacesEveryMechanism) {
             present.users.at("a").credentials);
 }
 
+TEST(SpecFile, RefusesWhatCouldLoseRecordsOrFailHalfway) {
+  const ClusterSpec present = valid_spec("topics: {old: }");
+  for (const char* text : {"topics: {__consumer_offsets: }", "topics: {a.b: , a_b: }",
+                           "topics: {old: {config: {cleanup.policy: delete}}}\nbrokers: {default: {config: "
+                           "{log.retention.ms: -1}}}"})
+    EXPECT_EQ(compare_specs(valid_spec(text), present, false).errors.size(), 1) << text;
+}
+
 }  // namespace
 }  // namespace moldau::cli

@@ -127,8 +127,7 @@ Result<ClusterSpec> read_whole_spec(Cluster& cluster, std::vector<std::string>& 
   const ClusterSpec no_file;
   SpecReader reader(cluster, no_file);
   TRY_ASSIGN(auto topics, all_topics(cluster));
-  std::erase_if(
-      topics, [](const TopicInfo& topic) { return topic.internal || topic.name == "__remote_log_metadata"; });
+  std::erase_if(topics, [](const TopicInfo& topic) { return is_made_by_brokers(topic.name); });
   TRY(reader.add_topics(topics));
   reader.spec.resources[{ConfigKind::kBroker, ""}] = {};
   TRY_ASSIGN(const auto described, describe_cluster(cluster, "the cluster"));

@@ -18,15 +18,16 @@ class SpecWriter {
   SpecWriter(Cluster& cluster, const ClusterSpec& spec, const Passwords* passwords)
       : cluster_(cluster), spec_(spec), passwords_(passwords) {}
 
-  // Defaults come before the topics that use them, and topics before the groups that name them. Users and ACLs come last,
-  // because they may lock this client out.
+  // A value comes before the default that it overrides, or a shorter default retention would hit a topic that the file
+  // exempts. New topics use the defaults, and groups name topics. Users and ACLs may lock this client out.
   std::vector<Error> run() {
     using Self = SpecWriter;
-    for (const auto step : {&Self::configure_brokers, &Self::create_topics, &Self::add_partitions,
-                            &Self::configure_others, &Self::set_quotas, &Self::grant_access}) {
+    for (const auto step :
+         {&Self::configure_topics, &Self::configure_brokers, &Self::create_topics, &Self::add_partitions,
+          &Self::configure_others, &Self::set_quotas, &Self::grant_access}) {
       const Status done = (this->*step)();
       if (!done) errors_.push_back(done.error());
-      if (!done || (passwords_ && !errors_.empty())) break;
+      if (!done || must_stop()) break;
     }
     return std::move(errors_);
   }
@@ -35,6 +36,8 @@ class SpecWriter {
   using Entry = decltype(ClusterSpec::resources)::value_type;
   using Batch = std::vector<const Entry*>;
   static constexpr size_t kRecordsPerRequest = 2000;  // a controller refuses 10,000
+
+  bool must_stop() const { return passwords_ && !errors_.empty(); }
 
   std::vector<Batch> batches(bool (*is_chosen)(const Entry&)) const {
     constexpr int32_t kPresumedPartitions = 50;
@@ -83,14 +86,22 @@ class SpecWriter {
   }
 
   Status configure_brokers() {
-    for (const Entry& entry : spec_.resources)
-      if (entry.first.first == ConfigKind::kBroker) TRY(configure({&entry}));
+    for (auto entry = spec_.resources.rbegin(); entry != spec_.resources.rend() && !must_stop(); ++entry)
+      if (entry->first.first == ConfigKind::kBroker) TRY(configure({&*entry}));
+    return {};
+  }
+
+  Status configure_topics() {
+    const auto is_chosen = [](const Entry& e) {
+      return e.first.first == ConfigKind::kTopic && !e.second.is_new && !e.second.config.empty();
+    };
+    for (const Batch& batch : batches(is_chosen)) TRY(configure(batch));
     return {};
   }
 
   Status configure_others() {
     const auto is_chosen = [](const Entry& e) {
-      return e.first.first != ConfigKind::kBroker && !e.second.is_new && !e.second.config.empty();
+      return e.first.first != ConfigKind::kBroker && e.first.first != ConfigKind::kTopic;
     };
     for (const Batch& batch : batches(is_chosen)) TRY(configure(batch));
     return {};
