@@ -68,6 +68,13 @@ size_t count_audited_entries(const protocol::StructInfo& info, const void* struc
   return count;
 }
 
+bool only_validates(const protocol::AnyMessage& request) {
+  return std::ranges::any_of(request.info().root->all(), [&](const protocol::FieldInfo& field) {
+    return std::string_view(field.name) == "validateOnly" &&
+           *static_cast<const bool*>(protocol::member(request.get(), field));
+  });
+}
+
 bool fits_as_json(const protocol::AnyMessage& message) {
   return count_audited_entries(*message.info().root, message.get()) <= kMaxAuditedEntries;
 }
@@ -195,10 +202,10 @@ const ChangeRule* change_rule(protocol::ApiKey key) {
 std::vector<audit::Event> describe_changes(const ChangeRule& rule, int16_t version,
                                            const protocol::AnyMessage& request,
                                            const protocol::AnyMessage* response) {
+  if (only_validates(request)) return {};
   if (!fits_as_json(request) || (response && !fits_as_json(*response)))
     return describe_large_change(rule, version, request, response);
   const json::Value asked = protocol::to_json_value(request.info(), request.get(), version);
-  if (const json::Value* dry = json::find(&asked, "validateOnly"); dry && dry->as_bool()) return {};
   const json::Value answered =
       response ? protocol::to_json_value(response->info(), response->get(), version) : json::Value();
   const ChangeDetails details(rule, request.info(), asked);
