@@ -93,6 +93,14 @@ paths:
       responses:
         "200": {description: The broker, content: {application/json: {schema: {$ref: "#/components/schemas/Broker"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /brokers/{broker}/version:
+    parameters: [{$ref: "#/components/parameters/broker"}]
+    get:
+      operationId: getBrokerVersion
+      summary: The broker's release of Moldau; null if it reports none.
+      responses:
+        "200": {description: The release, content: {application/json: {schema: {$ref: "#/components/schemas/BrokerVersion"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /brokers/{broker}/disks:
     parameters: [{$ref: "#/components/parameters/broker"}]
     get:
@@ -697,6 +705,11 @@ components:
             properties:
               age_ms: {type: integer}
               lag: {type: [number, "null"], description: "Accurate to 7 digits. Null if a leader did not respond."}
+    BrokerVersion:
+      type: object
+      required: [version]
+      properties:
+        version: {type: [string, "null"]}
     DiskList:
       type: object
       required: [disks]

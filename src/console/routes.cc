@@ -22,6 +22,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/traffic/history", get_traffic_history},
     {"GET", "/group/history", get_lag_history},
     {"GET", "/brokers/{broker}", get_broker},
+    {"GET", "/brokers/{broker}/version", get_broker_version},
     {"GET", "/brokers/{broker}/disks", list_disks},
     {"GET", "/brokers/{broker}/clients", list_clients},
     {"GET", "/brokers/{broker}/configs", get_broker_configs},

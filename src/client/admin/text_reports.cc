@@ -33,6 +33,11 @@ std::map<BrokerId, Result<std::string>> request_broker_texts(Cluster& cluster, R
   return texts;
 }
 
+Result<std::string> request_broker_text(Cluster& cluster, BrokerId broker, ReportKind kind, Duration limit) {
+  return text_of_report(cluster.ask_broker(
+      broker, protocol::DescribeClusterRequest{.report = std::to_underlying(kind)}, limit));
+}
+
 Result<std::string> request_node_text(Cluster& cluster, ReportKind kind) {
   return text_of_report(cluster.ask(protocol::DescribeClusterRequest{.report = std::to_underlying(kind)}));
 }

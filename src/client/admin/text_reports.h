@@ -8,6 +8,7 @@ namespace moldau::client {
 // From the brokers that `cluster` has learnt.
 std::map<BrokerId, Result<std::string>> request_broker_texts(Cluster& cluster, ReportKind kind,
                                                              Duration limit);
+Result<std::string> request_broker_text(Cluster& cluster, BrokerId broker, ReportKind kind, Duration limit);
 // From the bootstrap server, which may be a controller.
 Result<std::string> request_node_text(Cluster& cluster, ReportKind kind);
 

@@ -18,6 +18,7 @@ def console_describes_a_broker(context):
     node, admin = secured_node(context)
     admin.post("/topics", {"name": "orders", "partitions": 3})
     wait_until(lambda: admin.get("/brokers/1/disks")["disks"][0]["replicas"] == 3, 30, "three replicas")
+    assert admin.get("/brokers/1/version")["version"].count(".") == 2
     with Connection(node.port) as first, Connection(node.port) as second:
         for connection in (first, second):
             connection.call("ApiVersions", 3, SOFTWARE, client_id="x" * 1000)

@@ -12,6 +12,11 @@ import { Clients } from "./clients";
 import { Decommission } from "./decommission";
 import { Disks } from "./disks";
 
+function Version({ path }: { path: string }): VNode {
+  const { data } = usePoll<Api["BrokerVersion"]>(`${path}/version`);
+  return <>{data?.version ?? UNKNOWN}</>;
+}
+
 function Status({ path, address }: { path: string; address: Address }): VNode {
   const polled = usePoll<Api["Broker"]>(path, FAST_PACE_MS);
   const confirmed = useConfirmed();
@@ -24,6 +29,7 @@ function Status({ path, address }: { path: string; address: Address }): VNode {
               ["State", <BrokerState broker={broker} confirmed={confirmed} />],
               ["Address", <Name text={hostAndPort(broker)} />],
               ["Rack", broker.rack === null ? UNKNOWN : <Name text={broker.rack} />],
+              ["Version", broker.fenced ? UNKNOWN : <Version path={path} />],
             ]}
           />
           {broker.fenced ? (

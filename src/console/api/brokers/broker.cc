@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/cluster_metadata.h"
+#include "client/admin/text_reports.h"
 #include "console/api/broker_reports.h"
 #include "console/api/brokers/handlers.h"
 #include "console/api/topic_lookup.h"
@@ -34,6 +35,13 @@ json::Object disk_to_json(const protocol::DescribeLogDirsResponse::DescribeLogDi
 
 Result<json::Object> get_broker(const Call& call) {
   return broker_of_call(call);
+}
+
+Result<json::Object> get_broker_version(const Call& call) {
+  TRY_ASSIGN(const BrokerId broker, unfenced_broker_of_call(call));
+  const auto version =
+      client::request_broker_text(call.cluster, broker, ReportKind::kVersion, call.cluster.short_timeout());
+  return json::Object{{"version", version ? json::Value(*version) : json::Value()}};
 }
 
 Result<json::Object> list_disks(const Call& call) {

@@ -6,6 +6,7 @@ namespace moldau::console {
 
 // broker.cc
 Result<json::Object> get_broker(const Call& call);
+Result<json::Object> get_broker_version(const Call& call);
 Result<json::Object> list_disks(const Call& call);
 Result<json::Object> list_clients(const Call& call);
 
