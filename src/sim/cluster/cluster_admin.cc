@@ -76,6 +76,10 @@ void ClusterAdmin::enable_healing() {
                       {.name = "auto.heal.delay.ms", .value = delay},
                       {.name = "auto.heal.max.down.brokers", .value = world_.prng.chance(50) ? "1" : "2"},
                       {.name = "auto.heal.max.moves", .value = world_.prng.chance(50) ? "1" : "10"}};
+  if (plan_.heal_delay_ms % 3 == 0) {
+    resource.configs.push_back({.name = "auto.heal.balance.enable", .value = "true"});
+    resource.configs.push_back({.name = "auto.heal.balance.min.bytes", .value = "1"});
+  }
   call(request, 1, [this](const Reply<protocol::IncrementalAlterConfigsResponse>& reply) {
     has_healing_ = reply.message.responses.at(0).error_code == 0;
     idle();
