@@ -70,6 +70,11 @@ class FileApplier {
     for (const auto& [name, resource] : wanted.resources)
       for (const auto& [key, setting] : resource.config)
         if (const auto warning = unknown_key_warning(name.first, key)) warn(setting.line, *warning);
+    std::set<std::string_view> principals;
+    for (const auto& [acl, line] : wanted.acls)
+      if (principals.insert(acl.principal).second && acl.principal.rfind("User:") != 0)
+        warn(line, acl.principal +
+                       " is one principal, which probably matches nobody. Write User:a or [User:a, User:b]");
     for (const auto& [name, user] : wanted.users)
       if (name.starts_with("User:"))
         warn(user.line, "User: becomes part of the user's name. Only ACLs take that prefix");

@@ -10,10 +10,12 @@
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
 #include "cli/security/acl_selection.h"
+#include "client/admin/config_keys.h"
 #include "config/auto_heal.h"
 #include "config/cluster_keys.h"
 #include "config/suggestion.h"
 #include "config/value.h"
+#include "io/ip_address.h"
 
 namespace moldau::cli {
 namespace spec_file {
@@ -133,7 +135,12 @@ Status read_resource(ConfigKind kind, const YamlNode& node, ClusterSpec& spec) {
   TRY(read(member(node, "partitions"), resource.partitions, 1, INT32_MAX));
   TRY(read(member(node, "replication-factor"), resource.replication_factor, 1, INT16_MAX));
   const YamlNode* config = member(node, "config");
-  return config ? read_config(*config, resource) : Status();
+  if (config) TRY(read_config(*config, resource));
+  // Brokers accept any key, and then hide its value.
+  for (const auto& [key, setting] : resource.config)
+    if (const auto unknown = unknown_key_warning(kind, key); unknown && kind == ConfigKind::kBroker)
+      return error_at_line(setting.line, *unknown);
+  return {};
 }
 
 Status read_user(const YamlNode& node, ClusterSpec& spec) {
@@ -157,6 +164,23 @@ Status read_user(const YamlNode& node, ClusterSpec& spec) {
   return {};
 }
 
+// A denial that matches nothing would pass for a protection.
+Status check_can_match(const YamlNode& node, const AclSelection& s) {
+  for (const std::string& topic : s.topics)
+    if (topic == "*" ? absl::AsciiStrToLower(s.pattern_type) == "prefixed"
+                     : !is_legal_topic_name(topic) && !is_legal_topic_name(topic + "a"))
+      return error_at_line(
+          member(node, "topic")->line,
+          fmt::format(
+              "no topic can match {}. Write a list as [a, b], and a prefix without * but with {}: prefixed",
+              topic, kAclPattern));
+  for (const auto* hosts : {&s.allow_hosts, &s.deny_hosts})
+    for (const std::string& host : *hosts)
+      if (host != "*" && !io::address_bytes(host.substr(0, host.find_first_of("/%"))))
+        return error_at_line(node.line, fmt::format("the host {} must be an IP address", host));
+  return {};
+}
+
 Status read_acls(const YamlNode& node, ClusterSpec& spec) {
   config::Words keys{kAclPattern};
   for (const auto& list : kAclLists) keys.push_back(list.first);
@@ -174,6 +198,7 @@ Status read_acls(const YamlNode& node, ClusterSpec& spec) {
               count(s.topics, s.groups, s.transactional_ids, s.delegation_tokens, s.user_principals) >
       kMaxAcls)
     return error_at_line(node.line, fmt::format("a file can have at most {} ACLs", kMaxAcls));
+  TRY(check_can_match(node, s));
   const auto acls = acls_to_add(s);
   if (!acls) return error_at_line(node.line, absl::StrReplaceAll(acls.error().message, {{"--", ""}}));
   for (const StandardAcl& acl : *acls) spec.acls.emplace(acl, node.line);
@@ -289,7 +314,7 @@ void write_acls(const ClusterSpec& spec, YamlNode& section, Warnings& warnings) 
     StandardAcl acl = entry.first;
     YamlNode node = acl_node(acl);
     if (ClusterSpec read_back; !read_acls(node, read_back) || !read_back.acls.contains(acl)) {
-      warnings.push_back("left out an ACL that `moldau acl add` would refuse: " + acl_text(acl));
+      warnings.push_back("left out an ACL that `moldau apply` would refuse: " + acl_text(acl));
       continue;
     }
     acl.operation = kAclAny;

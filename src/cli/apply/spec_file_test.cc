@@ -34,6 +34,9 @@ TEST(SpecFile, NamesTheLineOfEachKindOfError) {
            {"acls:\n- {topic: a, allow-host: [], operation: read}", "line 2: allow-host must not be empty"},
            {"acls:\n- {topic: a, operation: read}", "line 2: give allow-principal"},
            {"quotas:\n- user: a\n  producer_byte_rate: fast", "line 3: producer_byte_rate=fast"},
+           {"acls:\n- {topic: a*, operation: read}", "line 2: no topic can match a*"},
+           {"acls:\n- {deny-host: localhost, operation: read}", "line 2: the host localhost"},
+           {"brokers: {1: {config: {log.retension.ms: 5}}}", "line 1: the key log.retension.ms is not known"},
            {"topics: &a {b: *a}", "line 1: this alias has no anchor"}})
     EXPECT_TRUE(first_spec_error(text).starts_with(message)) << first_spec_error(text);
 }

@@ -64,6 +64,7 @@ class YamlReader {
     if (message.contains("an alias")) message += ". Put * in quotes";
     if (message.contains("cannot start any token"))
       message += ". Indent with spaces, and put special characters in quotes";
+    if (text_.contains("\u00a0")) message += ". The file has non-breaking spaces; replace them with spaces";
     return error_at_line(at + 1, message);
   }
 
