@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <sstream>
 
@@ -100,10 +101,12 @@ class Bundle {
 
 ClientCommand debug_command() {
   return {"debug", "collect what a bug report needs", [](CommandLine& line) {
-            line.add("bundle",
-                     "print health, versions, configurations, metrics and recent log lines, without secrets "
-                     "or records",
-                     [](Session& session) { return Bundle(session).write(); });
+            CLI::App& app = line.add(
+                "bundle",
+                "print health, versions, configurations, metrics and recent log lines, without secrets "
+                "or records",
+                [](Session& session) { return Bundle(session).write(); });
+            app.get_option("--timeout")->default_val(3);  // each section may wait for a hung node
           }};
 }
 
