@@ -79,6 +79,8 @@ Status brokers(Session& session) {
   for (size_t i = 0; i < table.rows.size(); ++i) {
     const auto at = versions.find(BrokerId(answer->brokers[i].broker_id));
     table.rows[i].push_back(at != versions.end() && at->second ? Cell(*at->second) : Cell());
+    if (at != versions.end() && !at->second && at->second.error().code == ErrorCode::kBrokerNotAvailable)
+      session.warn(fmt::format("broker {} does not respond, so its version is missing", at->first.value));
   }
   print(session.out, session.format, table);
   return {};
