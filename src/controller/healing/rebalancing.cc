@@ -232,7 +232,10 @@ void fill_new_brokers(Pass& pass) {
     if (pass.survey.space(id) == Space::kAmple)
       receivers.insert(id);
     else
-      pass.wait_for(fmt::format("new broker {} lacks disk space for more replicas", id));
+      pass.wait_for(
+          fmt::format("new broker {} lacks disk space for more replicas: it must stay 10 points below "
+                      "auto.heal.disk.percent",
+                      id));
   }
   if (receivers.empty() || !pass.has_free_slot()) return;
   std::vector<TopicPartition> sample;
@@ -257,7 +260,9 @@ void even_out_sizes(Pass& pass) {
   pass.deadlines.has_passed(pass.deadlines.now() +
                             std::max<Duration>(pass.settings.settle_time(), std::chrono::seconds(1)));
   // The brokers' reports must show the last round first.
-  if (!pass.journal.moves.empty() || !pass.plan.records.empty() || !pass.memory.relieved_at.empty()) return;
+  if (!pass.journal.moves.empty() || !pass.plan.records.empty()) return;
+  if (!pass.memory.relieved_at.empty())
+    return pass.wait_for("the sizes of the brokers may still be changing after a move");
   BrokerSizes sizes = reported_sizes(pass);
   if (sizes.empty()) return;
   const auto [least, most] = std::ranges::minmax_element(sizes, {}, &BrokerSizes::value_type::second);
