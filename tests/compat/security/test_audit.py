@@ -9,6 +9,7 @@ from harness.broker import MOLDAU
 from harness.cluster import Cluster
 from harness.console import ApiError, Console, specification
 from harness.processes import run
+from harness.stalled_disk import StalledDisk
 from harness.waiting import wait_until
 
 
@@ -137,3 +138,13 @@ def test_audit_file_can_be_rotated_and_falls_back_on_the_log(context, tmp_path):
     moldau(node, "topic create third")
     node.stop()
     assert [event["resource"] for event in events(node)] == ["topic:third"]
+
+
+def test_a_stalled_audit_file_delays_no_change_and_loses_no_line(context, tmp_path):
+    node = context.new_broker({"moldau.audit.log": str(tmp_path / "audit.log")})
+    disk = StalledDisk(node, tmp_path / "audit.log")
+    node.start()
+    with disk.stalled():
+        moldau(node, "topic create a b")
+        moldau(node, "produce a", input=b"x")
+        wait_until(lambda: {event["resource"] for event in events(node)} == {"topic:a", "topic:b"}, 30, "the lines in the node's log")
