@@ -110,12 +110,13 @@ Offset PartitionMaintenance::rechecked_end() const {
 
 // No retention check waits for the store. The result starts another one.
 void PartitionMaintenance::recheck_uploads(Offset end, bool evicts) {
-  if (std::exchange(rechecking_, true)) return;
+  // During an outage, ordinary rechecks follow each other without a gap. An eviction must not wait for one.
+  if (std::exchange(rechecking_[evicts], true)) return;
   // One local segment may span more remote ones than a recheck takes.
   const Offset start = rechecked_end();
   host_.remote_logs->recheck(host_.lane, {owner_.identity().id, start, end, evicts},
                              lifetime_.guard([this, start, evicts](Offset seen_end) {
-                               rechecking_ = false;
+                               rechecking_[evicts] = false;
                                if (seen_end <= start) return;
                                rechecked_end_ = seen_end;
                                recheck_expires_ = host_.lane.clock().now() + kRecheckLifetime;

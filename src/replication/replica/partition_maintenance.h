@@ -1,5 +1,6 @@
 // PartitionMaintenance: runs retention and compaction of one partition's log, as tasks of its LogOwner. Owner: the partition's lane.
 #pragma once
+#include <array>
 #include <memory>
 #include <optional>
 
@@ -67,7 +68,7 @@ class PartitionMaintenance {
   Instant next_upload_request_{};
   Offset rechecked_end_{0};
   Instant recheck_expires_{};
-  bool rechecking_ = false;
+  std::array<bool, 2> rechecking_{};  // by whether it is for an eviction
   bool retaining_ = false;
   bool uncleanable_ = false;   // compaction has found damage; until the log is reopened
   io::Timer retention_timer_;  // after a shortage

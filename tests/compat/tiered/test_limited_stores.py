@@ -51,7 +51,7 @@ def test_retention_goes_on_while_uploads_fail(context, cloud):
 def test_only_a_full_disk_deletes_local_copies_during_an_outage(context, cloud):
     requested = []
     cloud.refuses = lambda method, url, _: requested.append((method, url.path))
-    node = with_35_records(start_node(context, cloud), {"local.retention.bytes": "-2"})
+    node = with_35_records(start_node(context, cloud, {"log.retention.check.interval.ms": "1"}), {"local.retention.bytes": "-2"})
     wait_until(lambda: any(method == "GET" and f"{20:020}" in path for method, path in requested), PATIENCE_S, "two confirmed segments")
     cloud.refuses = lambda *_: 503
     alter_configs(node.port, "t", TIERED)
