@@ -75,6 +75,9 @@ STEPS = [
     ("migrate check", "", 0, "Nothing that was checked blocks"),
     ("tier describe", "", 1, "no Moldau broker has tiered storage"),
     ("topic restore", "lost --override rsm.config.storage.root={folder} --dry-run", 1, "the store has no topic"),
+    ("export", "", 0, "orders"),
+    ("apply", "{folder}/cluster.yaml --dry-run", 0, "topic new"),
+    ("debug bundle", "", 0, "moldau_ready"),
     ("topic delete", "orders", 0, "orders"),
 ]
 
@@ -110,6 +113,7 @@ def start_secured_node(context):
 def every_command_reaches_a_secured_cluster(context):
     node, client = start_secured_node(context)
     environment = {**os.environ, "XDG_CONFIG_HOME": str(context.folder), "MOLDAU_CONTEXT": "none"}
+    (context.folder / "cluster.yaml").write_text("topics: {new: }")
     by_file = ["--bootstrap-server", node.bootstrap, "--command-config", client]
     run([MOLDAU, "context", "add", "safe", *by_file], env=environment, check=True)
     assert "speaks TLS" in run([MOLDAU, "topic", "list", "--bootstrap-server", node.bootstrap], env=environment).stderr
