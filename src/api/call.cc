@@ -21,19 +21,27 @@ bool has_top_level_error(const protocol::MessageInfo& response, int16_t version)
   });
 }
 
-void count_errors(const protocol::StructInfo& info, const void* part, Response& response) {
+bool may_hold_error(const protocol::FieldInfo& field) {
+  if (!field.is(protocol::FieldInfo::kArray)) return field.type == protocol::FieldType::kInt16;
+  return field.structure && std::ranges::any_of(field.structure->all(), may_hold_error);
+}
+
+// Field by field, so that each partition of a fetch costs one comparison.
+void count_errors(const protocol::StructInfo& info, const void* first, size_t count, Response& response) {
   for (const protocol::FieldInfo& field : info.all()) {
-    const void* at = protocol::member(part, field);
-    if (field.structure && field.is(protocol::FieldInfo::kArray)) {
-      const protocol::StructArray parts = protocol::struct_array(field, at);
-      for (size_t i = 0; i < parts.count; ++i)
-        count_errors(*field.structure, parts.first + i * field.structure->size, response);
+    if (!may_hold_error(field)) continue;
+    for (size_t i = 0; i < count; ++i) {
+      const void* at = protocol::member(static_cast<const char*>(first) + i * info.size, field);
+      if (field.structure) {
+        const protocol::StructArray parts = protocol::struct_array(field, at);
+        if (parts.count > 0) count_errors(*field.structure, parts.first, parts.count, response);
+        continue;
+      }
+      const ErrorCode code{protocol::as<int16_t>(at)};
+      if (code == ErrorCode::kNone || !std::string_view(field.name).ends_with("rrorCode")) continue;
+      const auto known = std::ranges::find(response.errors, code, &std::pair<ErrorCode, uint32_t>::first);
+      ++(known == response.errors.end() ? response.errors.emplace_back(code, 0) : *known).second;
     }
-    if (field.type != protocol::FieldType::kInt16 || field.is(protocol::FieldInfo::kArray)) continue;
-    const ErrorCode code{protocol::as<int16_t>(at)};
-    if (code == ErrorCode::kNone || !std::string_view(field.name).ends_with("rrorCode")) continue;
-    const auto known = std::ranges::find(response.errors, code, &std::pair<ErrorCode, uint32_t>::first);
-    ++(known == response.errors.end() ? response.errors.emplace_back(code, 0) : *known).second;
   }
 }
 
@@ -85,7 +93,7 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
                                    ? ErrorCode::kNotLeaderOrFollower
                                    : ErrorCode::kNotController;
   response.not_controller = request_.from_envelope && protocol::has_error(*info.root, message, not_active);
-  count_errors(*info.root, message, response);
+  count_errors(*info.root, message, 1, response);
   response.bytes = std::move(encoded.bytes);
   response.splices.reserve(encoded.splices.size());
   for (const protocol::Splice& splice : encoded.splices) {
@@ -101,7 +109,7 @@ void Call::reply_encoded(Bytes response) {
   if (protocol::decode_response_header(in, *api_, version_) &&
       protocol::decode(message.info(), in, version_, message.get())) {
     if (quotas_) return reply(message);  // otherwise neither this node nor the controller throttles
-    count_errors(*message.info().root, message.get(), passed_on);
+    count_errors(*message.info().root, message.get(), 1, passed_on);
   }
   protocol::Encoder out(4 + response.size());
   out.i32(0);  // the length, which net fills in
