@@ -43,6 +43,7 @@ def _lay_out(release: Release, root: pathlib.Path) -> None:
     (share / "zsh/site-functions").rename(share / "zsh/vendor-completions")
     (documents / "LICENSE").unlink()
     put(documents / "copyright", DEBIAN / "copyright")
+    put(share / "lintian/overrides/moldau", "# All packages share one program, whose libraries are static.\nmoldau: embedded-library libyaml *\n")
     maintainer = re.findall(r"^Maintainer: (.*)", (DEBIAN / "control.in").read_text(), re.MULTILINE)[0]
     put(documents / "changelog", f"moldau ({release.version}) unstable; urgency=medium\n\n  * Moldau {release.version}.\n\n"
                                  f" -- {maintainer}  {email.utils.formatdate(release.time).replace('-0000', '+0000')}\n")
