@@ -434,7 +434,11 @@ io::IoStatus LogLoader::finish() {
 io::IoStatus LogLoader::check_last_epochs() {
   LogParts& log = log_;
   Offset end = log.segments.end();
-  for (int contradicting = 0; contradicting < 2; ++contradicting) {
+  const LeaderEpochs stored = stored_epochs_.empty() ? *log.epochs : stored_epochs_;
+  // Recovery has added an epoch, which may have begun before the segments that it scanned.
+  const bool lags = manifest_lost_ && !stored.empty() && !log.epochs->empty() &&
+                    log.epochs->latest()->epoch > stored.latest()->epoch;
+  for (int contradicting = 0; !lags && contradicting < 2; ++contradicting) {
     if (end <= log.segments.local_start()) return {};
     const Offset last = end - int64_t{1};
     const size_t index = log.segments.floor(last);
@@ -453,7 +457,12 @@ io::IoStatus LogLoader::check_last_epochs() {
   }
   warn(std::string(kLeaderEpochFile) + " is rebuilt from the records: the last batches have other epochs");
   log.epochs.truncate_from_end(log.options.tiered() ? log.segments.front().base : Offset(0));
-  return rebuild_epochs(log.segments.count());
+  TRY(rebuild_epochs(log.segments.count()));
+  // Then only the remote tier knows where the first local epoch began.
+  if (const Offset first = log.segments.front().base;
+      log.options.tiered() && log.epochs->epoch_for_offset(first) != stored.epoch_for_offset(first))
+    log.epochs.truncate_from_start(first);
+  return {};
 }
 
 // The file may have forgotten the epochs of records that a later log start had deleted, before a crash took that back.

@@ -120,6 +120,23 @@ TEST_F(TieredLogTest, LostEpochsDoNotRaiseTheLogStartOffset) {
   EXPECT_TRUE(std::ranges::equal(log->leader_epochs().entries(), all.entries()));
 }
 
+TEST_F(TieredLogTest, AnOldEpochFileSaysNothingAboutTheRemotePart) {
+  drop_two_segments();
+  const LeaderEpochs all = log->leader_epochs();
+  ASSERT_TRUE(close() && disk->remove(file(kManifestFile)));
+  ASSERT_TRUE(disk->replace(file(kLeaderEpochFile), as_bytes(format_leader_epochs(all.entries().first(2)))));
+  for (const bool clean : {true, false}) {
+    Fixture copy(disk->clone(1));
+    copy.options = options;
+    copy.how.clean_shutdown = clean;
+    copy.how.recovery_point = kTieredLogEnd;
+    ASSERT_TRUE(copy.open());
+    EXPECT_EQ(copy.log->log_start(), Offset(0));
+    EXPECT_EQ(copy.log->leader_epochs().epoch_for_offset(third - 1), std::nullopt);
+    EXPECT_EQ(copy.log->leader_epochs().epoch_for_offset(third), all.epoch_for_offset(third));
+  }
+}
+
 TEST_F(TieredLogTest, AMissingFirstSegmentIsDamageUnlessKafkaHasRun) {
   ASSERT_TRUE(log->roll(now) && close());
   for (const std::string_view suffix : kSegmentSuffixes)
