@@ -15,7 +15,7 @@ bool is_public_config(const json::Value& entry) {
   const std::string_view name = json::as_string(json::find(&entry, "name")).value_or(""),
                          value = json::as_string(json::find(&entry, "value")).value_or("");
   constexpr std::string_view kLogLevels[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
-  if (value.contains("://") && value.contains('@')) return false;
+  if (value.contains("://") && (value.contains('@') || value.contains('?'))) return false;
   for (const auto keys :
        {config::broker_keys(), config::topic_keys(), config::group_keys(), config::client_metrics_keys()})
     if (const config::Key* key = config::find(keys, name)) return key->type != config::Type::kPassword;

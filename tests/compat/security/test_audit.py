@@ -54,6 +54,7 @@ def test_audit_counts_denials_and_has_no_secrets(context):
         log_in(node.users_port, "mallory")
     configs = [{"name": name, "value": "hunter2"} for name in ("ssl.key.password", "listener.name.users.plain.sasl.jaas.config")]
     configs.append({"name": "log.retention.ms", "value": "5"})
+    configs.append({"name": "sasl.oauthbearer.jwks.endpoint.url", "value": "http://127.0.0.1:1/?key=hunter2"})
     node.call("IncrementalAlterConfigs", 1, {"resources": [{"resource_type": 4, "resource_name": "", "configs": configs}]})
     user = {"name": "carol", "mechanism": 1, "iterations": 4096}
     node.call("AlterUserScramCredentials", 0, {"upsertions": [{**user, "salt": b"salt", "salted_password": b"x" * 32}]})
@@ -61,7 +62,7 @@ def test_audit_counts_denials_and_has_no_secrets(context):
     denials = events(node, event="denial", user="User:bob", action="Fetch", resource="topic:orders")
     assert len(denials) < 10 and sum(event["count"] for event in denials) == 300
     assert "the user is unknown" in events(node, event="login", result="FAILED")[0]["details"]["cause"]
-    assert [entry["value"] for entry in events(node, resource="broker")[0]["details"]["configs"]] == ["[hidden]", "[hidden]", "5"]
+    assert [entry["value"] for entry in events(node, resource="broker")[0]["details"]["configs"]] == ["[hidden]", "[hidden]", "5", "[hidden]"]
     assert events(node, resource="user:carol")[0]["details"] == {**user, "mechanism": "SCRAM-SHA-256"}
 
 
