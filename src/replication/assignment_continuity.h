@@ -5,10 +5,12 @@
 //   NoTailAfterAbsence  such a log is truncated to its high watermark before its first fetch: compaction may have removed the
 //                       batches that show where it diverges
 //   NoGapAfterAbsence   such a log continues only without gaps until it is in sync: a gap may hide a tombstone or a marker.
-//                       The same holds for a log that a start could not prove to be current, such as one on a disk that returns
+//                       The same holds for a log that a start could not prove to be current, such as one on a disk that returns,
+//                       and for one from before a rollback of the metadata, which may have undone its removal
 #pragma once
 #include <utility>
 
+#include "base/history_number.h"
 #include "base/ids.h"
 
 namespace moldau {
@@ -31,11 +33,16 @@ class AssignmentContinuity {
     in_doubt_ =
         !now.member && (in_doubt_ || (may_have_returned && (now.adding || (last_.adding && !last_.member))));
     has_unchecked_tail_ = in_doubt_ && (has_unchecked_tail_ || may_have_returned);
+    if (history_number(now.leader_epoch) > history_number(last_.leader_epoch)) was_empty_ = false;
     last_ = now;
   }
   void on_empty_log() { in_doubt_ = false, was_empty_ = true; }
   // No offset was committed without a clean member, so compaction has not passed its end.
   bool may_be_outdated() const { return !was_empty_ && !last_.clean_member; }
+  // The recovery of the metadata raises each leader epoch by kEpochsPerHistory.
+  bool predates_rollback(LeaderEpoch last_of_log) const {
+    return history_number(last_.leader_epoch) > history_number(last_of_log);
+  }
   bool in_doubt() const { return in_doubt_; }
   bool has_unchecked_tail() const { return has_unchecked_tail_; }
   bool take_unchecked_tail() { return std::exchange(has_unchecked_tail_, false); }

@@ -44,5 +44,20 @@ TEST(AssignmentContinuity, AReplicaThatMerelyLagsIsNotInDoubt) {
   EXPECT_FALSE(continuity.in_doubt());
 }
 
+TEST(AssignmentContinuity, ARollbackOfTheMetadataMayHaveUndoneARemoval) {
+  AssignmentContinuity continuity;
+  continuity.observe({LeaderEpoch(5), PartitionEpoch(20)});
+  continuity.on_empty_log();
+  EXPECT_FALSE(continuity.predates_rollback(LeaderEpoch(3)));
+  const LeaderEpoch recovered(kEpochsPerHistory + 2);
+  continuity.observe({recovered, PartitionEpoch(kEpochsPerHistory)});
+  EXPECT_TRUE(continuity.predates_rollback(LeaderEpoch(5)));
+  EXPECT_FALSE(continuity.predates_rollback(recovered));
+  EXPECT_TRUE(continuity.may_be_outdated());
+  continuity.on_empty_log();
+  continuity.observe({recovered, PartitionEpoch(kEpochsPerHistory + 1)});
+  EXPECT_FALSE(continuity.may_be_outdated()) << "it copies the log only once";
+}
+
 }  // namespace
 }  // namespace moldau

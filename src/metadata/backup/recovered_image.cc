@@ -6,6 +6,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/history_number.h"
 #include "metadata/backup/cleanup_pause.h"
 #include "metadata/replay/image_replay.h"
 #include "metadata/safety_version.h"
@@ -14,7 +15,7 @@
 namespace moldau {
 namespace {
 
-constexpr int32_t kLostPartitionChanges = 100'000;
+constexpr int32_t kLostPartitionChanges = kEpochsPerHistory;
 constexpr int64_t kLostProducerIds = 1'000'000'000;
 // Ids also rise with the clock, so that restoring one backup twice does not hand them out twice.
 constexpr int64_t kProducerIdsPerMs = 1000;

@@ -60,6 +60,8 @@ Offset CoordinatedCompaction::report(const Log& log) const {
 
 bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, bool may_be_outdated) {
   if (log.log_end() == log.log_start()) continuity_.on_empty_log();
+  const auto last_epoch = log.leader_epochs().latest();
+  may_be_outdated |= last_epoch && continuity_.predates_rollback(last_epoch->epoch);
   return (continuity_.in_doubt() || (may_be_outdated && continuity_.may_be_outdated())) &&
          skips_offsets(batches, log.log_end());
 }
