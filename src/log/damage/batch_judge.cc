@@ -145,7 +145,10 @@ bool BatchJudge::has_wrong_epoch(const BatchFrame& frame) const {
            ? differs_from_history(frame)
            : epoch < epoch_ || epoch.value - epoch_.value > kMaxPlausibleStep))
     return true;
-  if (frame.base_offset < rules_.epochs_end)
+  // The history begins at the log start offset, so only the neighbours can judge a batch below it.
+  const bool precedes_history =
+      epoch_.value >= 0 && !rules_.epochs.empty() && frame.last_offset < rules_.epochs.earliest()->start;
+  if (frame.base_offset < rules_.epochs_end && (!precedes_history || differs_from_history(frame)))
     return differs_from_history(frame) && !(last_differed_ && epoch == epoch_) &&
            !(second == epoch && differs_from_history(waiting_[0].frame));
   if (epoch < epoch_) return second != epoch;

@@ -102,6 +102,23 @@ TEST(BatchJudge, KeepsABatchBetweenDamageUnlessItsOffsetMayBeZeroed) {
   }
 }
 
+TEST(BatchJudge, NeighboursJudgeAnEpochBelowTheLogStartOffset) {
+  JudgeRules rules{.base = Offset(0), .end = Offset(6)};
+  rules.epochs.assign(LeaderEpoch(3), Offset(5));
+  BatchJudge judge(rules, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}};
+  for (const int32_t epoch : {1, 257, 1, 2, 3, 3}) {
+    batch.frame.base_offset = batch.frame.last_offset = Offset(batch.position / batch.frame.size);
+    batch.frame.leader_epoch = LeaderEpoch(epoch);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  ASSERT_EQ(judge.ranges().size(), 1U);
+  EXPECT_EQ(judge.ranges()[0].first, Offset(1));
+  EXPECT_EQ(judge.ranges()[0].end, Offset(2));
+}
+
 TEST(BatchJudge, TheSameWrongBitInTwoNeighboursIsNoEpoch) {
   BatchJudge judge({.epochs_end = Offset(0)}, 0, {});
   ScannedBatch batch{.frame = {.size = 100}};
