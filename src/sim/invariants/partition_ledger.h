@@ -36,13 +36,14 @@ struct ReplicaSight {
   int64_t log_end = -1;
   PartitionEpoch partition_epoch{-1};
   size_t maximal = 0;
-  bool fenced = false;          // the log is closed for good, after a call that failed
-  bool may_have_lost = false;   // it lost power with what it had not synced
-  bool outdated = false;        // it lost power or its disk, and has not opened the log since
-  bool detached = false;        // its log is being truncated
-  bool may_be_deleted = false;  // it lost its disk or its assignment, and has not joined the ISR since
-  int64_t power_losses = 0;     // of its disk so far
-  int64_t refetches_until = 0;  // recovery has cut off its damaged tail, which ended there
+  int32_t committed_alone_in = -1;  // the epoch, if it was last seen as a leader that needed no follower
+  bool fenced = false;              // the log is closed for good, after a call that failed
+  bool may_have_lost = false;       // it lost power with what it had not synced
+  bool outdated = false;            // it lost power or its disk, and has not opened the log since
+  bool detached = false;            // its log is being truncated
+  bool may_be_deleted = false;      // it lost its disk or its assignment, and has not joined the ISR since
+  int64_t power_losses = 0;         // of its disk so far
+  int64_t refetches_until = 0;      // recovery has cut off its damaged tail, which ended there
 };
 
 class PartitionLedger {
