@@ -42,6 +42,10 @@ class File {
   virtual bool cached(int64_t position, int64_t length) const = 0;
   // False if the cached bytes from `position` on may have come from the disk. Only for a file that is appended to.
   virtual bool fresh_from(int64_t /*position*/) const { return true; }
+  // True if the range is cached, and still has the bytes that were lately written or verified through this object.
+  // Otherwise the caller is expected to read and verify it.
+  virtual bool is_trusted(int64_t /*position*/, int64_t /*length*/) const { return false; }
+  virtual void note_verified(int64_t /*position*/, int64_t /*length*/) const {}
   // The descriptor for sendfile, or -1 if the file system has none (the simulated one).
   virtual int descriptor() const = 0;
 

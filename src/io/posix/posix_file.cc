@@ -117,13 +117,19 @@ timespec time_of(clockid_t clock) {
   return now;
 }
 
+// Wraps around for a time after the year 2262.
+int64_t nanoseconds_of(const auto& time) {
+  return static_cast<int64_t>((static_cast<uint64_t>(time.tv_sec) * 1'000'000'000) +
+                              static_cast<uint64_t>(time.tv_nsec));
+}
+
 }  // namespace
 
 PosixFile::PosixFile(std::string path, Descriptor descriptor)
-    : path_(std::move(path)), descriptor_(std::move(descriptor)) {
-  const timespec now = time_of(CLOCK_REALTIME);
-  accessed_ = {now.tv_sec, now.tv_nsec};
-}
+    : path_(std::move(path)),
+      descriptor_(std::move(descriptor)),
+      accessed_ns_(nanoseconds_of(time_of(CLOCK_REALTIME))),
+      modified_ns_(accessed_ns_) {}
 
 IoResult<int64_t> PosixFile::size() const {
   struct stat state;
@@ -173,6 +179,7 @@ IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {
   {
     const std::lock_guard lock(mutex_);
     writes_.note(position, time_of(CLOCK_MONOTONIC_COARSE).tv_sec);
+    verified_.forget_from(position);
   }
   iovec vectors[kMostParts];
   size_t skip = 0;  // of parts.front()
@@ -189,6 +196,7 @@ IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {
       if (errno == EINTR) continue;
       return system_error(errno, "write " + path_);
     }
+    modified_ns_.store(nanoseconds_of(time_of(CLOCK_REALTIME)), std::memory_order_relaxed);
     position += n;
     skip += static_cast<size_t>(n);
   }
@@ -197,6 +205,7 @@ IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {
 void PosixFile::allocate(int64_t position, int64_t length) {
   const WatchedCall watched(path_);
   (void)::fallocate(descriptor_.get(), FALLOC_FL_KEEP_SIZE, position, length);
+  modified_ns_ = nanoseconds_of(time_of(CLOCK_REALTIME));
 }
 
 IoStatus PosixFile::truncate(int64_t size) {
@@ -218,7 +227,7 @@ IoStatus PosixFile::sync() {
 // a read that may not wait, of one byte at the start, in the middle and at the end (it may start read-ahead,
 // which the caller is about to want anyway). mincore would need a mapping, and so three calls and the
 // process's memory lock.
-bool PosixFile::cached(int64_t position, int64_t length) const {
+bool PosixFile::has_pages(int64_t position, int64_t length) const {
   static std::atomic<bool> has_cachestat{true};
   if (length <= 0) return true;
   if (has_cachestat.load(std::memory_order_relaxed)) {
@@ -239,15 +248,47 @@ bool PosixFile::cached(int64_t position, int64_t length) const {
   return true;
 }
 
-// The kernel does not tell whether a page has left the cache and was read again. So only recent writes count, and only until
-// the access time shows a read through another descriptor: this one has O_NOATIME.
-bool PosixFile::fresh_from(int64_t position) const {
-  struct statx state {};
-  (void)::statx(descriptor_.get(), "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_ATIME, &state);
-  const std::pair<int64_t, int64_t> accessed(state.stx_atime.tv_sec, state.stx_atime.tv_nsec);
+// The caller of a miss reads the disk next, and the kernel reads ahead of it.
+bool PosixFile::cached(int64_t position, int64_t length) const {
+  if (has_pages(position, length)) return true;
   const std::lock_guard lock(mutex_);
-  if (accessed > std::exchange(accessed_, accessed)) writes_ = {};
+  verified_.forget_from(position);
+  if (writes_.covers(position + length + kMaxReadAheadBytes, time_of(CLOCK_MONOTONIC_COARSE).tv_sec))
+    writes_ = {};
+  return false;
+}
+
+// The kernel does not tell whether a page has left the cache and was read again. So only recent writes and verifications count,
+// and only until the file's times show a read or a write through another descriptor: a writable one has O_NOATIME.
+std::unique_lock<std::mutex> PosixFile::lock_after_checking_times() const {
+  struct statx state {};
+  (void)::statx(descriptor_.get(), "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_ATIME | STATX_MTIME, &state);
+  const int64_t accessed = nanoseconds_of(state.stx_atime), modified = nanoseconds_of(state.stx_mtime);
+  std::unique_lock lock(mutex_);
+  const bool was_read = accessed > std::exchange(accessed_ns_, accessed);
+  if (modified > modified_ns_.exchange(modified) || was_read) writes_ = {}, verified_ = {};
+  return lock;
+}
+
+bool PosixFile::fresh_from(int64_t position) const {
+  const auto lock = lock_after_checking_times();
   return writes_.covers(position, time_of(CLOCK_MONOTONIC_COARSE).tv_sec);
+}
+
+bool PosixFile::is_trusted(int64_t position, int64_t length) const {
+  const int64_t now_s = time_of(CLOCK_MONOTONIC_COARSE).tv_sec;
+  auto lock = lock_after_checking_times();
+  if (!writes_.covers(position, now_s) && !verified_.covers(position, position + length, now_s)) {
+    verified_.on_read_of_others(position, position + length);
+    return false;
+  }
+  lock.unlock();
+  return cached(position, length);
+}
+
+void PosixFile::note_verified(int64_t position, int64_t length) const {
+  const auto lock = lock_after_checking_times();  // that read may have set the access time
+  verified_.note(position, position + length, time_of(CLOCK_MONOTONIC_COARSE).tv_sec);
 }
 
 }  // namespace moldau::io

@@ -1,10 +1,12 @@
 // PosixFile: a file by its descriptor. Any thread may call it.
 #pragma once
+#include <atomic>
 #include <mutex>
 
 #include "io/file_system.h"
 #include "io/posix/descriptor.h"
 #include "io/recent_writes.h"
+#include "io/verified_ranges.h"
 
 namespace moldau::io {
 
@@ -22,14 +24,22 @@ class PosixFile final : public File {
   IoStatus sync() override;
   bool cached(int64_t position, int64_t length) const override;
   bool fresh_from(int64_t position) const override;
+  bool is_trusted(int64_t position, int64_t length) const override;
+  void note_verified(int64_t position, int64_t length) const override;
   int descriptor() const override { return descriptor_.get(); }
 
  private:
+  bool has_pages(int64_t position, int64_t length) const;
+  std::unique_lock<std::mutex> lock_after_checking_times() const;
+
   const std::string path_;
   const Descriptor descriptor_;
   mutable std::mutex mutex_;  // for the rest
   mutable RecentWrites writes_;
-  mutable std::pair<int64_t, int64_t> accessed_;  // seconds and nanoseconds; no later read is known
+  mutable VerifiedRanges verified_;
+  // Nanoseconds of the wall clock. No later read or write is known.
+  mutable int64_t accessed_ns_;
+  mutable std::atomic<int64_t> modified_ns_;
 };
 
 }  // namespace moldau::io

@@ -72,7 +72,7 @@ IoResult<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, O
   if (mode == OpenMode::kTruncate) flags |= O_CREAT | O_TRUNC;
   Descriptor descriptor;
   do {
-    // See PosixFile::fresh_from. Only the file's owner may use the flag.
+    // See PosixFile::lock_after_checking_times. Only the file's owner may use the flag.
     descriptor = Descriptor(::open(path.c_str(), mode == OpenMode::kRead ? flags : flags | O_NOATIME, 0640));
     if (!descriptor && errno == EPERM) descriptor = Descriptor(::open(path.c_str(), flags, 0640));
   } while (!descriptor && errno == EINTR);

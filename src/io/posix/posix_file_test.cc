@@ -98,6 +98,23 @@ TEST_F(PosixFile, ColdPagesAreNotCached) {
   EXPECT_TRUE(file->cached(0, 4096)) << "just read";
 }
 
+TEST_F(PosixFile, VerifiedBytesAreTrustedUntilTheyAreChangedOrEvicted) {
+  constexpr int64_t kSize = 1 << 20;
+  ASSERT_TRUE(files_.replace(at("a"), as_bytes(std::string(kSize, 'x'))));
+  auto file = *files_.open(at("a"), OpenMode::kReadWrite);
+  EXPECT_FALSE(file->is_trusted(0, kSize));
+  file->note_verified(0, kSize);
+  EXPECT_TRUE(file->is_trusted(0, kSize));
+  ASSERT_TRUE(files_.set_modified(at("a"), files_.status(at("a"))->modified_ms + 1000));
+  EXPECT_FALSE(file->is_trusted(0, kSize));
+
+  file->note_verified(0, kSize);
+  ::posix_fadvise(file->descriptor(), 0, 0, POSIX_FADV_DONTNEED);
+  if (file->cached(0, kSize)) GTEST_SKIP() << "this file system keeps its pages";
+  read_into_cache({file, 0, kSize});
+  EXPECT_FALSE(file->is_trusted(0, kSize));
+}
+
 TEST_F(PosixFile, AnUncachedReadReturnsAnyRange) {
   auto file = *files_.open(at("a"), OpenMode::kCreate);
   std::string text;

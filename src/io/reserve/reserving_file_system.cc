@@ -61,6 +61,12 @@ class ReservingFile final : public File {
   }
   bool cached(int64_t position, int64_t length) const override { return inner_->cached(position, length); }
   bool fresh_from(int64_t position) const override { return inner_->fresh_from(position); }
+  bool is_trusted(int64_t position, int64_t length) const override {
+    return inner_->is_trusted(position, length);
+  }
+  void note_verified(int64_t position, int64_t length) const override {
+    inner_->note_verified(position, length);
+  }
   int descriptor() const override { return inner_->descriptor(); }
 
  private:

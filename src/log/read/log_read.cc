@@ -23,6 +23,15 @@ std::unexpected<Error> damaged_at(const std::string& name, Offset offset) {
               name + ": the log is damaged at offset " + std::to_string(offset.value));
 }
 
+bool has_aborts(const Segment& segment) {
+  return segment.growing ? segment.growing->txns.count() != 0 : segment.txn_entries != 0;
+}
+
+bool has_aborts_from(const LogParts& log, size_t index) {
+  while (index < log.segments.count() && !has_aborts(log.segments[index])) ++index;
+  return index < log.segments.count();
+}
+
 }  // namespace
 
 Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size, const ColdQuestion& question,
@@ -40,9 +49,12 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
   if (only_cache && how.end - from > kMaxVerifiedOnLane) return std::unexpected(Miss{});
   TRY_ASSIGN(const auto file, search.log_file());
   Verified verified{.end = how.end};
+  int64_t whole_end = from;
   how.rules.compacted = true;  // the batches before are unknown, so the first one seems to follow a gap
   SegmentWalk walk(std::move(how.rules), from, size, {.on_batch = [&](const ScannedBatch& batch) {
-                     if (batch.end_position() <= how.end) verified.next = batch.frame.next_offset();
+                     if (batch.end_position() > how.end) return;
+                     verified.next = batch.frame.next_offset();
+                     whole_end = batch.end_position();
                    }});
   walk.limit_to(how.end);
   if (how.copies) {
@@ -55,23 +67,23 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
                                                                                        : Miss{done.error()});
   verified.met_damage = !walk.judge().ranges().empty();
   if (verified.met_damage) verified.end = std::min(how.end, walk.judge().ranges().front().begin_byte);
+  if (!verified.met_damage && !only_cache) file->note_verified(from, whole_end - from);
   if (walk.copied_end() < verified.end) verified.copy = {};
   return verified;
 }
 
-// Verifies what a read is about to return, unless it is the hot tail.
+// Verifies what a read is about to return, unless this process has just written or verified it.
 class LogReader::Verifier {
  public:
   Verifier(LogParts& log, size_t index, Offset offset) : log_(log), index_(index), offset_(offset) {}
 
-  bool is_hot(const io::FileRange& range) const {
-    Segment& segment = log_.segments[index_];
-    if (&segment != &log_.segments.active() || range.position < segment.hot_from) return false;
-    if (log_.damage.suspects().lower_bound(segment.base) != log_.damage.suspects().end()) return false;
-    if (range.length <= kMaxVerifiedOnLane && !log_.recent.find(offset_)) return false;
-    if (range.file->cached(range.position, range.length)) return range.file->fresh_from(range.position);
-    segment.hot_from = segment.size;
-    return false;
+  bool may_skip(const ReadRequest& request, const io::FileRange& range) const {
+    if (log_.damage.suspects().lower_bound(log_.segments[index_].base) != log_.damage.suspects().end())
+      return false;
+    if (is_hot(range)) return true;
+    // Only a verification finds LogRead::verified_end, without which a damaged index could hide an aborted transaction.
+    if (request.aborted_transactions && has_aborts_from(log_, index_)) return false;
+    return range.length > kMaxVerifiedOnLane && range.file->is_trusted(range.position, range.length);
   }
 
   // Shortens out.range to its intact beginning, or sets out.cold. With `copies`, the checked bytes replace the file.
@@ -102,6 +114,15 @@ class LogReader::Verifier {
   }
 
  private:
+  bool is_hot(const io::FileRange& range) const {
+    Segment& segment = log_.segments[index_];
+    if (&segment != &log_.segments.active() || range.position < segment.hot_from) return false;
+    if (range.length <= kMaxVerifiedOnLane && !log_.recent.find(offset_)) return false;
+    if (range.file->cached(range.position, range.length)) return range.file->fresh_from(range.position);
+    segment.hot_from = segment.size;
+    return false;
+  }
+
   LogParts& log_;
   size_t index_;
   Offset offset_;
@@ -328,7 +349,7 @@ Result<bool> LogReader::read_segment(size_t index, const ReadRequest& request, O
     if (!file) return read_error(log_.files.name(), Miss{file.error(), missing});
     out.range.file = std::move(*file);
     const bool after_gap = batch.base_offset > request.offset;
-    out.range.seen_cached = !after_gap && verifier.is_hot(out.range);
+    out.range.seen_cached = !after_gap && verifier.may_skip(request, out.range);
     if (!out.range.seen_cached) TRY(verifier.verify(after_gap, answered, out, length <= request.max_copied));
     if (out.cold) return true;
   }
@@ -340,12 +361,7 @@ Result<bool> LogReader::read_segment(size_t index, const ReadRequest& request, O
 
 Status LogReader::collect_aborted(size_t index, const ReadRequest& request, ColdRead* answered,
                                   LogRead& out) {
-  const auto has_none = [&](const Segment& s) {
-    return s.growing ? s.growing->txns.count() == 0 : s.txn_entries == 0;
-  };
-  size_t with_aborts = index;
-  while (with_aborts < log_.segments.count() && has_none(log_.segments[with_aborts])) ++with_aborts;
-  if (with_aborts == log_.segments.count()) return {};
+  if (!has_aborts_from(log_, index)) return {};
 
   const int64_t end_position = out.range.position + out.range.length;
   Offset below = request.only_aborted ? request.upper_bound : log_.segments.end_of(index);
@@ -362,7 +378,7 @@ Status LogReader::collect_aborted(size_t index, const ReadRequest& request, Cold
   for (bool stable = false; !stable && misses_left > 0 && index < log_.segments.count(); ++index) {
     const Segment& segment = log_.segments[index];
     stable = segment.aborted.is_stable_below(below);
-    if (has_none(segment) || !segment.aborted.may_begin_below(below)) continue;
+    if (!has_aborts(segment) || !segment.aborted.may_begin_below(below)) continue;
     // A result holds only for the records that were stable when it was requested, so a longer read must ask again.
     const auto found = search<ColdRead::Aborted>(
         index, answered,
