@@ -46,8 +46,10 @@ void Journal::hand_over(io::Lane& lane) {
   std::unique_lock lock(mutex_);
   std::ranges::move(staged, std::back_inserter(queue_));
   const bool running = std::exchange(committing_, true);
+  const bool complete = expected_ > 0 && queue_.size() >= expected_;
   lock.unlock();
   staged.clear();
+  if (complete) arrived_.notify_one();
   if (!running)
     p_.pool.run(
         lane, [self = shared_from_this()] { self->commit_queued(); }, [] {});
@@ -84,9 +86,20 @@ void Journal::create_file() {
     (void)p_.files.remove(p_.root + "/" + std::string(kJournalFile));  // stopped meanwhile
 }
 
+// A producer that waits for each acknowledgement writes again at once. If it just misses a commit, it waits for two syncs.
+void Journal::expect_writers_back(size_t count, Duration commit_time) {
+  constexpr Duration kSlowCommit = std::chrono::milliseconds(1), kMaxLinger = std::chrono::milliseconds(2);
+  if (commit_time < kSlowCommit) return;
+  const std::lock_guard lock(mutex_);
+  expected_ = queue_.size() + count;
+  linger_ = std::min(commit_time / 2, kMaxLinger);
+}
+
 bool Journal::take_queue(std::vector<Queued>& into) {
   into.clear();
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
+  if (expected_ > 1) arrived_.wait_for(lock, linger_, [this] { return queue_.size() >= expected_; });
+  expected_ = 0;
   committing_ = !queue_.empty();
   into.swap(queue_);
   return committing_;
@@ -107,8 +120,11 @@ size_t Journal::commit_some(std::span<Queued> writes) {
   size_t count = 0;
   for (; count < writes.size() && builder.fits(writes[count].write.length); ++count)
     writes[count].copied = copy_into_commit(writes[count].write, builder);
+  const auto& clock = writes.front().lane->clock();
+  const Instant began = clock.now();
   const auto written = file_->commit(builder);
   if (written) {
+    expect_writers_back(count, clock.now() - began);
     ++counts_.commits;
     counts_.entries += static_cast<uint64_t>(std::ranges::count_if(writes.first(count), &Queued::copied));
     counts_.bytes += static_cast<uint64_t>(*written);

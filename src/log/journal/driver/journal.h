@@ -4,6 +4,7 @@
 // one task per commit back to each lane. A write that the journal cannot take is refused, and its log syncs the segment instead.
 #pragma once
 #include <atomic>
+#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <span>
@@ -69,6 +70,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   void hand_over(io::Lane& lane);
   // In the pool.
   void create_file();
+  void expect_writers_back(size_t count, Duration commit_time);
   bool take_queue(std::vector<Queued>& into);
   void commit_queued();
   size_t commit_some(std::span<Queued> writes);
@@ -88,6 +90,9 @@ class Journal : public std::enable_shared_from_this<Journal> {
   std::mutex mutex_;  // for the rest
   std::vector<Queued> queue_;
   bool committing_ = false;
+  size_t expected_ = 0;  // the next commit waits for so many writes, at most for `linger_`
+  Duration linger_{};
+  std::condition_variable arrived_;
   int64_t filling_ = 0;  // the value of the current pin
   std::vector<std::pair<io::Lane*, io::Task>> when_full_;
 };
