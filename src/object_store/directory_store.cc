@@ -87,7 +87,8 @@ class ObjectWriter {
 
 class ObjectReader {
  public:
-  explicit ObjectReader(ObjectStore::Get request) : request_(std::move(request)) {}
+  explicit ObjectReader(ObjectStore::Get request)
+      : request_(std::move(request)), content_{std::move(request_.buffer)} {}
 
   PoolStep<ObjectStore::Content> operator()(ObjectDirectory& directory) {
     const int64_t before = length();

@@ -65,6 +65,7 @@ class ObjectStore {
     int64_t position = 0;
     int64_t length = 64 << 20;  // above 0; fewer bytes come only at the end of the object, and none behind it
     Pace pace{};
+    std::string buffer = {};  // empty; the store may use its memory for the content
   };
   struct Content {
     std::string bytes;

@@ -68,6 +68,7 @@ void BlockCache::start(std::vector<std::string> log_directories, std::optional<i
 
 void BlockCache::close() {
   lifetime_.end();
+  spare_buffers_.close();
 }
 
 // The cache gives way before the logs have to.
@@ -170,8 +171,10 @@ void BlockCache::put(const BlockKey& key, Block block, io::Task done) {
       lifetime_.guard(
           [this, key, shared, reserved, done = std::move(done)](const io::IoStatus& written) mutable {
             transit_bytes_ -= reserved;
-            std::string().swap(written ? shared->bytes : shared->path);
-            if (!written) suspend_disk(written.error().message);
+            if (written)
+              spare_buffers_.keep(runtime_.tier_lane(), std::exchange(shared->bytes, {}));
+            else
+              shared->path.clear(), suspend_disk(written.error().message);
             insert(key, std::move(*shared));
             done();
           }));

@@ -13,6 +13,7 @@
 #include "io/reserve/reserving_file_system.h"
 #include "io/runtime.h"
 #include "tiered/read/block.h"
+#include "tiered/read/spare_buffers.h"
 
 namespace moldau::tiered {
 
@@ -30,6 +31,7 @@ class BlockCache {
   // Deletes the files of an earlier run, and chooses the directory with the most free space.
   void start(std::vector<std::string> log_directories, std::optional<int64_t> limit);
   void close();
+  SpareBuffers& spare_buffers() { return spare_buffers_; }
 
   bool contains(const BlockKey& key) const { return entries_.contains(key); }
   std::shared_ptr<const Block> use(const BlockKey& key);  // or null
@@ -97,6 +99,7 @@ class BlockCache {
   int64_t transit_bytes_ = 0;        // of files that are being written or removed
   uint64_t last_file_ = 0;
   Instant suspended_until_{};
+  SpareBuffers spare_buffers_;
   io::Lifetime lifetime_;
 };
 

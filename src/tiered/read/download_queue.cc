@@ -60,6 +60,7 @@ void DownloadQueue::begin(Download download) {
   const int64_t charged = std::min(download.bytes, download.request.length);
   running_bytes_ += download.bytes;
   debt_bytes_ += static_cast<double>(charged);
+  if (buffers_) download.request.buffer = buffers_->take(static_cast<size_t>(charged));
   running_[id] = store_.get(
       std::move(download.request),
       [this, id, charged, bytes = download.bytes, done = std::move(download.done)](Content content) mutable {

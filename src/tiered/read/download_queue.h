@@ -6,6 +6,7 @@
 
 #include "config/tier/tier_options.h"
 #include "ports/object_store.h"
+#include "tiered/read/spare_buffers.h"
 
 namespace moldau::tiered {
 
@@ -19,6 +20,7 @@ class DownloadQueue {
       : lane_(lane), store_(store), max_bytes_(max_bytes) {}
 
   void set_limits(int32_t downloads, int64_t bytes_per_second);
+  void use_buffers(SpareBuffers& buffers) { buffers_ = &buffers; }
   void close();
 
   // `bytes`: what it is expected to occupy in memory.
@@ -43,6 +45,7 @@ class DownloadQueue {
   io::Lane& lane_;
   ports::ObjectStore& store_;
   const int64_t max_bytes_;
+  SpareBuffers* buffers_ = nullptr;
   int32_t max_downloads_ = config::TierLimits().downloads;
   int64_t bytes_per_second_ = config::TierLimits::kUnlimited;
   std::deque<Download> waiting_;

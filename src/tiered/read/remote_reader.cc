@@ -82,7 +82,9 @@ struct RemoteReader::Started {
         objects(reader.runtime_, store, reader.key_prefix_, kReadDownloadBytes, reader.report_),
         restart_objects(reader.runtime_, store, reader.key_prefix_, kRestartDownloadBytes, reader.report_),
         segments(reader.runtime_, objects, reader.cache_, reader.report_,
-                 internal_limit("tier: bytes of a block", kReadBlockBytes, 256)) {}
+                 internal_limit("tier: bytes of a block", kReadBlockBytes, 256)) {
+    objects.queue().use_buffers(reader.cache_.spare_buffers());
+  }
 
   Catalog& catalog;
   DeletionChecks deletions;

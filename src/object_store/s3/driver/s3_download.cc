@@ -15,7 +15,8 @@ class S3Download final : public Operation<ObjectStore::Content> {
       : client_(std::move(client)),
         request_(std::move(request)),
         end_(request_.position + std::min(request_.length, INT64_MAX - request_.position)),
-        first_(request_.position) {}
+        first_(request_.position),
+        content_{std::move(request_.buffer)} {}
 
  private:
   static constexpr int64_t kKeptStepBytes = 512 << 10;
@@ -82,7 +83,7 @@ class S3Download final : public Operation<ObjectStore::Content> {
   }
 
   const std::shared_ptr<S3Client> client_;
-  const ObjectStore::Get request_;
+  ObjectStore::Get request_;
   const int64_t end_;
   int64_t first_;  // of this attempt
   bool head_checked_ = false;
