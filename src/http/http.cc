@@ -126,13 +126,14 @@ ResponseParser::ResponseParser(std::string_view request_method) : expects_body_(
 ResponseParser::~ResponseParser() = default;
 
 Status ResponseParser::put(std::string_view text) try {
+  if (has_head_ && unparsed_.empty()) return parse_body(text);
   unparsed_ += text;
   for (size_t before = 0;
        !has_head_ && unparsed_.size() >= kResponseStart.size() && unparsed_.size() != before;) {
     before = unparsed_.size();
     TRY(parse_head());
   }
-  return has_head_ ? parse_body() : Status();
+  return has_head_ ? parse_body(unparsed_) : Status();
 } catch (const std::length_error&) {  // the header limit does not apply to the trailer of a chunked body
   return not_http(beast::error::header_limit);
 }
@@ -156,10 +157,10 @@ Status ResponseParser::parse_head() {
   return {};
 }
 
-Status ResponseParser::parse_body() {
-  std::string_view rest = unparsed_;
+Status ResponseParser::parse_body(std::string_view rest) {
   std::string& body = response_.body;
-  body.resize(body.size() + rest.size());
+  body.resize_and_overwrite(body.size() + rest.size(),
+                            [size = body.size() + rest.size()](char*, size_t) { return size; });
   auto& space = parser_->get().body();
   space.data = body.data() + body.size() - rest.size();
   space.size = rest.size();
@@ -168,7 +169,7 @@ Status ResponseParser::parse_body() {
   while (!error && !parser_->is_done() && rest.size() >= min_size)
     rest.remove_prefix(parser_->put(Input(rest.data(), rest.size()), error));
   body.resize(body.size() - space.size);
-  unparsed_.erase(0, unparsed_.size() - rest.size());
+  unparsed_ = rest;
   if (error && error != beast::error::need_more) return not_http(error);
   if (error && unparsed_.size() > kMaxResponseHeadBytes) return not_http(beast::error::header_limit);
   return {};

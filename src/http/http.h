@@ -72,7 +72,7 @@ class ResponseParser {
  private:
   struct Beast;
   Status parse_head();
-  Status parse_body();
+  Status parse_body(std::string_view rest);
 
   std::unique_ptr<Beast> parser_;
   const bool expects_body_;
