@@ -118,4 +118,12 @@ struct Services {
   }
 };
 
+// The lane's counters, which forget deleted topics whenever they have grown.
+inline metrics::FetchCounters& pruned_fetch_counters(Services& services, io::Lane& lane) {
+  auto& counters = services.fetch_counters[static_cast<size_t>(lane.index())];
+  if (counters.has_grown())
+    counters.keep_only([&](const Uuid& id) { return services.image(lane).topic(id) != nullptr; });
+  return counters;
+}
+
 }  // namespace moldau::api

@@ -330,7 +330,7 @@ bool answer_throttled(Fetch& fetch) {
 
 // As in Kafka, each fetch counts as a request to each of its partitions, and bytesout leaves out replication.
 void count(Fetch& fetch) {
-  auto& counters = fetch.services.fetch_counters[static_cast<size_t>(fetch.lane.index())];
+  auto& counters = pruned_fetch_counters(fetch.services, fetch.lane);
   FetchSession& session = *fetch.session;
   const bool is_consumer = !is_from_replica(fetch.request);
   for (const auto& [cursor, outcome] : fetch.fetched) {
@@ -339,8 +339,6 @@ void count(Fetch& fetch) {
                       outcome.error != ErrorCode::kNone);
     ++session.topics()[topic].reads;
   }
-  if (counters.has_grown())
-    counters.keep_only([&](const Uuid& id) { return fetch.services.image(fetch.lane).topic(id) != nullptr; });
   ++session.uncounted_fetches;
   if (session.topics().size() > kTopicsCountedAtOnce) {
     const Instant now = fetch.lane.clock().now();

@@ -61,7 +61,7 @@ void reply_to_share_fetch(Services& services, Call& call, SharePartitionResults 
     const auto length = static_cast<uint32_t>(fetched.records.length);
     bytes += kPartitionBytes + length;
     if (length == 0) continue;
-    services.fetch_counters[static_cast<size_t>(call.lane().index())].answered(id, length, false);
+    pruned_fetch_counters(services, call.lane()).answered(id, length, false);
     if (fetched.copy.empty()) {
       data.records = protocol::Records::external(ranges.size(), length);
       ranges.push_back(std::move(fetched.records));
