@@ -80,6 +80,12 @@ std::optional<PartitionLoad> LoadSamples::load_of(const std::string& topic,
   };
   load.produced = rate(first->produced_bytes < 0 ? &Replica::partition_size : &Replica::produced_bytes);
   load.consumed = rate(&Replica::consumed_bytes);
+  for (const int32_t broker : partition.replicas) {  // one that took records has led during the sample
+    first = before.find(topic, partition.index, broker), last = now.find(topic, partition.index, broker);
+    if (broker == partition.leader.value || !first || !last || rate(&Replica::produced_bytes) == 0) continue;
+    load.produced += rate(&Replica::produced_bytes);
+    load.consumed += rate(&Replica::consumed_bytes);
+  }
   return load;
 }
 
