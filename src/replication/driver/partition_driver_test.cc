@@ -122,6 +122,48 @@ TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batc
   EXPECT_EQ(log_end_after(Offset(2), Offset(1)), Offset(3));
 }
 
+TEST(PartitionDriver, AfterARollbackAGapSetsOnlyACompactedLogAside) {
+  for (const bool compacted : {false, true}) {
+    BrokerBench b(4);
+    b.options.log.cleanup_compact = compacted;
+    b.host_topic("t", 1, BrokerId(2));
+    b.wait([&] { return b.partition("t") != nullptr; });
+    for (const int32_t history : {0, 1}) {
+      BatchBuilder batch({Offset(5 * history), LeaderEpoch(0)});
+      batch.add(1, std::nullopt, std::nullopt);
+      const Buffer records = Buffer::copy_of(as_bytes(batch.build()));
+      b.on_partition("t", [&](Partition& partition, io::Task done) {
+        partition.role().compaction().continuity().observe({LeaderEpoch(history * kEpochsPerHistory)});
+        partition.follower().append_fetched(
+            {LeaderEpoch(0), partition.log().log_end(), records, records, Offset(9), Offset(0)},
+            [done = std::move(done)](const auto& /*followed*/) mutable { done(); });
+      });
+    }
+    const Log& log = b.partition("t")->log();
+    EXPECT_EQ(log.log_end(), Offset(compacted ? 0 : 6));
+    EXPECT_EQ(std::ranges::any_of(b.disk().files_below(log.directory()),
+                                  [](const std::string& path) { return path.ends_with(".batches"); }),
+              compacted);
+  }
+}
+
+TEST(PartitionDriver, AFollowerWithOnlyRemoteRecordsDoesNotStartOver) {
+  BrokerBench b(4);
+  b.host_topic("t", 1, BrokerId(2));
+  b.wait([&] { return b.partition("t") != nullptr; });
+  BatchBuilder after_gap({.base_offset = Offset(7)});
+  after_gap.add(1, std::nullopt, std::nullopt);
+  b.on_partition("t", [&](Partition& partition, io::Task done) {
+    partition.log().detach();
+    EXPECT_TRUE(partition.log().restart({Offset(5), Offset(0), {}}, 0));
+    EXPECT_TRUE(partition.log().is_remote(Offset(0)));
+    CoordinatedCompaction& compaction = partition.role().compaction();
+    compaction.continuity().observe({LeaderEpoch(3), PartitionEpoch(9), true});
+    EXPECT_FALSE(compaction.must_start_over(partition.log(), as_bytes(after_gap.build()), true));
+    done();
+  });
+}
+
 TEST(PartitionDriver, FollowerDropsUncommittedShareStateBelowTheLeadersLogStart) {
   const std::string topic = "__share_group_state";
   BrokerBench b(4);

@@ -59,9 +59,10 @@ Offset CoordinatedCompaction::report(const Log& log) const {
 }
 
 bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, bool may_be_outdated) {
-  if (log.log_end() == log.log_start()) continuity_.on_empty_log();
+  if (log.log_end() == log.local_start()) continuity_.on_empty_log();
   const auto last_epoch = log.leader_epochs().latest();
-  may_be_outdated |= last_epoch && continuity_.predates_rollback(last_epoch->epoch);
+  may_be_outdated |= (log.options().cleanup_compact || log.cleaned_to()) && last_epoch &&
+                     continuity_.predates_rollback(last_epoch->epoch);
   return (continuity_.in_doubt() || (may_be_outdated && continuity_.may_be_outdated())) &&
          skips_offsets(batches, log.log_end());
 }

@@ -109,8 +109,11 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
     host_.logger.warn("replication", fmt::format("{}: copying the log again: it may be an outdated copy, and "
                                                  "the leader has compacted beyond its end, offset {}",
                                                  owner_.name(), log().log_end().value));
-    return cut([](Log& log, WallMs now) { return log.truncate_fully_and_start_at(log.log_start(), now); },
-               std::move(done));
+    return cut(
+        [](Log& log, WallMs now) {
+          return log.truncate_fully_and_start_at(log.log_start(), now, std::nullopt, TruncatedBatches::kKeep);
+        },
+        std::move(done));
   }
   // The leader has pruned all that this log has, so it cannot tell whether the uncommitted tail diverges. Other topics drop the
   // tail with this response. Share state would keep it until the next flush, and a new coordinator could replay it.
