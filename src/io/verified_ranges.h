@@ -12,6 +12,7 @@ inline constexpr int64_t kMaxReadAheadBytes = 64 << 20;
 
 class VerifiedRanges {
  public:
+  bool empty() const { return ranges_.empty(); }
   void note(int64_t from, int64_t to, int64_t now_s) {
     for (Range& range : ranges_)
       if (range.from <= from && from <= range.to && now_s - range.since_s < kMaxTrustedAgeS / 2) {

@@ -139,6 +139,10 @@ IoResult<int64_t> PosixFile::size() const {
 
 IoResult<size_t> PosixFile::read_at(int64_t position, MutableBytes into) const {
   const WatchedCall watched(path_);
+  if (std::unique_lock lock(mutex_); !verified_.empty()) {
+    lock.unlock();
+    (void)cached(position, std::ssize(into));  // a miss ends the trust in what this read loads
+  }
   size_t done = 0;
   while (done < into.size()) {
     const ssize_t n = ::pread(descriptor_.get(), into.data() + done, into.size() - done,
@@ -191,12 +195,13 @@ IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {
     for (size_t i = 0; i < count; ++i) vectors[i] = {const_cast<uint8_t*>(parts[i].data()), parts[i].size()};
     vectors[0].iov_base = static_cast<uint8_t*>(vectors[0].iov_base) + skip;
     vectors[0].iov_len -= skip;
+    modified_ns_.store(INT64_MAX, std::memory_order_release);
     const ssize_t n = ::pwritev(descriptor_.get(), vectors, static_cast<int>(count), position);
+    modified_ns_.store(nanoseconds_of(time_of(CLOCK_REALTIME)), std::memory_order_release);
     if (n < 0) {
       if (errno == EINTR) continue;
       return system_error(errno, "write " + path_);
     }
-    modified_ns_.store(nanoseconds_of(time_of(CLOCK_REALTIME)), std::memory_order_relaxed);
     position += n;
     skip += static_cast<size_t>(n);
   }
@@ -266,7 +271,9 @@ std::unique_lock<std::mutex> PosixFile::lock_after_checking_times() const {
   const int64_t accessed = nanoseconds_of(state.stx_atime), modified = nanoseconds_of(state.stx_mtime);
   std::unique_lock lock(mutex_);
   const bool was_read = accessed > std::exchange(accessed_ns_, accessed);
-  if (modified > modified_ns_.exchange(modified) || was_read) writes_ = {}, verified_ = {};
+  const bool was_written = modified > modified_ns_;
+  if (was_written) modified_ns_ = modified;
+  if (was_read || was_written) writes_ = {}, verified_ = {};
   return lock;
 }
 

@@ -110,7 +110,8 @@ TEST_F(PosixFile, VerifiedBytesAreTrustedUntilTheyAreChangedOrEvicted) {
 
   file->note_verified(0, kSize);
   ::posix_fadvise(file->descriptor(), 0, 0, POSIX_FADV_DONTNEED);
-  if (file->cached(0, kSize)) GTEST_SKIP() << "this file system keeps its pages";
+  if ((*files_.open(at("a"), OpenMode::kRead))->cached(0, kSize))
+    GTEST_SKIP() << "this file system keeps its pages";
   read_into_cache({file, 0, kSize});
   EXPECT_FALSE(file->is_trusted(0, kSize));
 }

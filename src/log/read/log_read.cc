@@ -49,12 +49,9 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
   if (only_cache && how.end - from > kMaxVerifiedOnLane) return std::unexpected(Miss{});
   TRY_ASSIGN(const auto file, search.log_file());
   Verified verified{.end = how.end};
-  int64_t whole_end = from;
   how.rules.compacted = true;  // the batches before are unknown, so the first one seems to follow a gap
   SegmentWalk walk(std::move(how.rules), from, size, {.on_batch = [&](const ScannedBatch& batch) {
-                     if (batch.end_position() > how.end) return;
-                     verified.next = batch.frame.next_offset();
-                     whole_end = batch.end_position();
+                     if (batch.end_position() <= how.end) verified.next = batch.frame.next_offset();
                    }});
   walk.limit_to(how.end);
   if (how.copies) {
@@ -67,7 +64,8 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
                                                                                        : Miss{done.error()});
   verified.met_damage = !walk.judge().ranges().empty();
   if (verified.met_damage) verified.end = std::min(how.end, walk.judge().ranges().front().begin_byte);
-  if (!verified.met_damage && !only_cache) file->note_verified(from, whole_end - from);
+  // This includes a partial last batch. A read that returns all of that batch reaches further, and so verifies it.
+  if (!verified.met_damage && !only_cache) file->note_verified(from, how.end - from);
   if (walk.copied_end() < verified.end) verified.copy = {};
   return verified;
 }
