@@ -1,4 +1,4 @@
-# The load generator, the floor server and the call counter of bench.py. They are built only when named.
+# The load generator, the floor server and the preloaded libraries of bench.py. They are built only when named.
 add_library(moldau_bench STATIC EXCLUDE_FROM_ALL programs/batch.cc programs/latencies.cc programs/load_connection.cc
             programs/requests.cc programs/sockets.cc)
 target_include_directories(moldau_bench PUBLIC ${CMAKE_SOURCE_DIR})
@@ -13,3 +13,4 @@ target_sources(floor PRIVATE programs/floor_file.cc)
 
 add_library(call_counter MODULE EXCLUDE_FROM_ALL programs/call_counter.cc)
 target_link_libraries(call_counter PRIVATE mimalloc)
+add_library(slow_sync MODULE EXCLUDE_FROM_ALL programs/slow_sync.cc)

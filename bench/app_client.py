@@ -1,4 +1,5 @@
 """Runs an application's load, app_load.py or AppLoad.java, in a child process."""
+import json
 import os
 import select
 import subprocess
@@ -33,14 +34,15 @@ class Sample(NamedTuple):
 class Application:
     """A context manager. The load runs from its entry until finish()."""
 
-    def __init__(self, client: Client, bootstrap: str, topic: str, rate: int, consumers: int, share_group: str | None = None) -> None:
+    def __init__(self, client: Client, bootstrap: str, topic: str, rate: int, consumers: int, share_group: str | None = None,
+                 settings: dict[str, str] | None = None) -> None:
         arguments = [bootstrap, topic, str(rate), str(consumers), *([share_group] if share_group else [])]
         if client == JAVA:
             self._command = kafka.java(str(HERE / "AppLoad.java"), arguments)
             self._environment = dict(os.environ)
         else:
             self._command = [sys.executable, str(HERE / "app_load.py"), *arguments]
-            self._environment = {**os.environ, "PYTHONPATH": str(site_packages())}
+            self._environment = {**os.environ, "PYTHONPATH": str(site_packages()), "APP_SETTINGS": json.dumps(settings or {})}
 
     def __enter__(self) -> Self:
         self._log = tempfile.TemporaryFile("w+", errors="replace")

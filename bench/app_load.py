@@ -5,7 +5,7 @@
 An idempotent producer sends RATE keyed JSON records of about 300 bytes a second. Each consumer reads every partition from its end.
 The program prints "ready" when the load runs, and stops at the end of standard input. It then prints a line for each record and
 consumer: the time of sending and the wait until the record was consumed, in seconds. Without consumers, the wait ends with the
-acknowledgement. It fails if a record is not acknowledged or not consumed.
+acknowledgement. It fails if a record is not acknowledged or not consumed. $APP_SETTINGS may have more client settings, as JSON.
 """
 import itertools
 import json
@@ -22,6 +22,7 @@ from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartit
 TIMEOUT_S = 60
 STAMP_BYTES = 17  # a value starts with the time of sending
 BURST = 10  # records between two pauses of the producer
+SETTINGS = json.loads(os.environ.get("APP_SETTINGS", "{}"))
 Sample = tuple[float, float]
 
 
@@ -33,7 +34,7 @@ def sample(message: Message, now: float) -> Sample:
 def consume(bootstrap: str, topic: str, group: str, parent: Connection) -> None:
     """Runs in its own process. Tells `parent` when it is at the end of the topic, and returns its samples when told their number."""
     parent_pid = os.getppid()
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False})
+    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False, **SETTINGS})
     partitions = consumer.list_topics(topic, TIMEOUT_S).topics[topic].partitions
     consumer.assign(consumer.offsets_for_times([TopicPartition(topic, partition, -1) for partition in partitions], TIMEOUT_S))
     parent.send(None)
@@ -67,7 +68,7 @@ def produce(bootstrap: str, topic: str, rate: int, acknowledged: list[Sample] | 
         elif acknowledged is not None:
             acknowledged.append(sample(message, time.time()))
 
-    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "on_delivery": delivered})
+    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "on_delivery": delivered, **SETTINGS})
     producer.list_topics(topic, TIMEOUT_S)
     random.seed(1)
     words = [f"{random.getrandbits(30):x}" for _ in range(200)]

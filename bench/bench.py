@@ -2,7 +2,7 @@
 """Moldau side by side with Apache Kafka 4.4.0 and with the floor: the table of docs/reference/performance.md.
 
   ./dev bench                     the default set, median of 3: within 20 minutes on 2 cores
-  ./dev bench --headline          the README's figures and the main targets, in short runs: about 8 minutes
+  ./dev bench --headline          the README's figures and the main targets, beside a warm Kafka: about an hour
   ./dev bench --all               every figure, median of 5: hours
   ./dev bench produce             one figure or group, median of 5
   ./dev bench --runs 1 --secs 3   a quick look
@@ -31,6 +31,7 @@ import traceback
 import figures
 import figures_acls
 import figures_app
+import figures_backlog
 import figures_cluster
 import figures_console
 import figures_coordinators
@@ -43,23 +44,27 @@ import figures_node
 import figures_perf_test
 import figures_quorum
 import figures_quota
+import figures_scale
 import figures_share
 import figures_synced
 import figures_test_run
 import figures_tier
 import figures_tls
+import jit
 import summary_plot
 from subjects import ROOT, measured_program
 
-FIGURES = [*figures.FIGURES, *figures_perf_test.FIGURES, *figures_synced.FIGURES, *figures_counts.FIGURES,
+FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURES, *figures_synced.FIGURES, *figures_counts.FIGURES,
            *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES, *figures_degraded.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
-           *figures_test_run.FIGURES]
+           *figures_scale.FIGURES, *figures_test_run.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
-HEADLINE_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "synced", "cluster-synced", "app", "cluster-app"]
-DEFAULT_SET = [*HEADLINE_SET, "run", "small", "counts", "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
+HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "slow-sync", "cluster-slow-sync", "app", "cluster-app", "small-heap",
+                "cluster-secured"]
+DEFAULT_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "synced", "cluster-synced", "app", "cluster-app", "run", "small", "counts",
+               "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
 # The default set measures these groups without Apache Kafka: its session timeouts and restarts would add five minutes.
 DEFAULT_WITHOUT_KAFKA = {"leader-kill", "leader-kill-controller"}
 
@@ -67,11 +72,11 @@ def parse():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("names", nargs="*", help=f"figures: {', '.join(NAMES)}. The default set: {', '.join(DEFAULT_SET)}")
     p.add_argument("--all", action="store_true", help="every figure")
-    p.add_argument("--headline", action="store_true", help=f"{', '.join(HEADLINE_SET)}, with --runs 3 --secs 2 --warmup 20")
+    p.add_argument("--headline", action="store_true", help=f"{', '.join(HEADLINE_SET)}, with --runs 3 --secs 20 --warmup 200")
     p.add_argument("--only", action="append", default=[], metavar="NAME", help="the same as NAME")
     p.add_argument("--runs", type=int, help="runs of each; the median counts (5; in the default set 3)")
     p.add_argument("--secs", type=float, help="seconds of one run (10; in the default set 5)")
-    p.add_argument("--warmup", type=float, help="seconds of load before Apache Kafka is measured (30; in the default set 20)")
+    p.add_argument("--warmup", type=float, help="the longest warm-up of Apache Kafka, in seconds (30; in the default set 20)")
     p.add_argument("--kafka", choices=["4.4.0", "none"], default="4.4.0")
     p.add_argument("--moldau", choices=["build", "none"], default="build", help="none: only the others, to look at the machine")
     p.add_argument("--json", metavar="FILE", help="append the result as one line of JSON")
@@ -88,7 +93,7 @@ def parse():
         p.error("give only one of names, --headline and --all")
     options.default_set = choices == 0
     options.names = options.names or (NAMES if options.all else HEADLINE_SET if options.headline else DEFAULT_SET)
-    defaults = (3, 2, 20) if options.headline else (3, 5, 20) if options.default_set else (5, 10, 30)
+    defaults = (3, 20, 200) if options.headline else (3, 5, 20) if options.default_set else (5, 10, 30)
     for key, default in zip(("runs", "secs", "warmup"), defaults):
         if getattr(options, key) is None:
             setattr(options, key, default)
@@ -171,7 +176,7 @@ def report(results):
              f"Elapsed: {elapsed(results['elapsed_secs'])} (minutes:seconds)."]
     if other is not None:
         lines.append(f"Other processes took {other:.2f} cores during the runs under load.")
-    lines += figures.notes
+    lines += [*jit.warmups, *figures.notes]
     if (other or 0) > 0.1 or results["load"] > 1:
         lines.append("The machine was not quiet: these figures say little.")
     return "\n".join(lines)

@@ -9,12 +9,14 @@ import statistics
 import time
 from collections.abc import Callable
 
+import jit
 from subjects import PARTITIONS, PROGRAMS, OtherLoad, call, new_broker, new_subject
 from harness import released
 from harness.batches import batch
 from harness.client import Closed
 from harness.processes import run
 
+PRELOAD_SECS = 2  # what is read must fit into the page cache
 notes = []        # lines for below the table
 _other_cores = []
 _shared_kafka = []  # at most one subject
@@ -98,17 +100,17 @@ def _measured(subject, load, secs):
     """One run: (result, CPU seconds of the server)."""
     topic = subject.fresh_topic(load.topic, load.partitions)
     if load.preload:
-        loadgen(subject.port, topic, load.preload, secs / 2)
+        loadgen(subject.port, topic, load.preload, min(secs / 2, PRELOAD_SECS))
     return with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
 
 
 def with_cpu(cpu_seconds, work):
     """(what `work()` gives, by how much `cpu_seconds()` rose meanwhile). Notes what other processes took."""
     noise, used = OtherLoad(), resources()
-    before = cpu_seconds()
+    before, compilers = cpu_seconds(), jit.total_seconds()
     result = work()
     cpu = cpu_seconds() - before
-    _other_cores.append(noise.cores(cpu + resources() - used))
+    _other_cores.append(noise.cores(cpu + jit.total_seconds() - compilers + resources() - used))
     return result, cpu
 
 
@@ -148,15 +150,11 @@ def stop_shared_kafka():
 def _alternating(setting, load, values):
     """Starts all, warms Kafka, then runs them in turn. `values(result, cpu)` gives a run's values."""
     secs = max(setting.options.secs, load.least_secs)
-    names = setting.brokers() if load.topic else setting.subjects  # the floor knows no configs
+    names = setting.brokers() if load.topic and load.topic != ROLLING else setting.subjects  # the floor knows no configs
     out = {name: [] for name in names}
     with single_nodes(setting, names) as subjects:
         for subject in subjects:
-            if subject.name == "kafka":
-                topic = subject.fresh_topic(load.topic, load.partitions)
-                if load.preload:
-                    loadgen(subject.port, topic, load.preload, secs / 2)
-                loadgen(subject.port, topic, load.arguments, setting.options.warmup)
+            jit.warm(setting, subject, lambda slice_secs: _measured(subject, load, slice_secs))
         for _ in range(setting.options.runs):
             for subject in subjects:
                 out[subject.name].append(values(*_measured(subject, load, secs)))
@@ -182,6 +180,15 @@ LARGE = ["--mode", "produce", "--conns", 4, "--depth", 8, "--batch-records", 16,
 SMALL = ["--mode", "produce", "--conns", 8, "--depth", 16, "--batch-records", 1, "--record-bytes", 100, "--acks", -1]
 OPEN = ["--mode", "produce", "--conns", 4, "--depth", 1000, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1, "--rate", 2000]
 FETCH = ["--mode", "fetch", "--conns", 4, "--max-bytes", 1 << 20]
+ROLLING = {"segment.bytes": 256 << 20}
+SUSTAINED = [*LARGE, "--depth", 1000, "--rate", 6100]  # 100 MB/s
+
+
+@SharedRuns
+def _sustained(setting):
+    """Long enough for write-back and segment rolls."""
+    load = Load(SUSTAINED, gigabytes, least_secs=40, topic=ROLLING)
+    return _alternating(setting, load, lambda result, cpu: {**result, "cpu": cpu / gigabytes(result)})
 
 
 @SharedRuns
@@ -286,6 +293,8 @@ FIGURES = [
     Figure("memory", "resident memory, idle", "MB", _idle_memory, at_most=20),
     Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)),
            share_of_kafka=1 / 4, shares_kafka=True),
+    Figure("sustained", "produce 100 MB/s for 40 s, segments of 256 MiB: CPU", "s/GB", _sustained.of("cpu"), floors=1.25, shares_kafka=True),
+    Figure("sustained-tail", "the same: p99.9", "ms", _sustained.of("p999_ms"), at_most=57, group="sustained", shares_kafka=True),
     Figure("small", "produce, 8 × 16 in flight, one record of 100 bytes: CPU", "s/million", _cpu_per(Load(SMALL, millions)),
            share_of_kafka=1 / 12, floors=2, shares_kafka=True),
     Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _fetch.of("cpu"), share_of_kafka=0.65, floors=1.25, shares_kafka=True),

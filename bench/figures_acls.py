@@ -37,7 +37,7 @@ class _Side:
 
     def take_turn(self, secs: float) -> None:
         load = functools.partial(loadgen, self.subject.port, self.topic, SMALL, secs, warmup=0)
-        result, cpu = with_cpu(self.subject.process.cpu_seconds, load)
+        result, cpu = with_cpu(self.subject.cpu_seconds, load)
         self.cpu_seconds += cpu
         self.million_requests += millions(result)
 

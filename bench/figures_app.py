@@ -8,15 +8,18 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from app_client import CLIENTS, Application, Client, Sample
-from figures import Figure, Setting, notes, with_cpu
+import jit
+from app_client import CLIENTS, LIBRDKAFKA, Application, Client, Sample
+from figures import Figure, Runs, Setting, SharedRuns, notes, with_cpu
 from figures_cluster import NODES, ClusterSubject
+from secured_cluster import SecuredCluster
 from subjects import new_subject
 
 TOPIC = "app"
 PARTITIONS = 100
 RATE = 5000
 CONSUMERS = 2
+SMALL_HEAP = "64M"
 
 
 @dataclasses.dataclass
@@ -48,10 +51,9 @@ def watch(subject: Any, secs: float) -> Window:
 
 def run_load(setting: Setting, subject: Any, nodes: int, client: Client) -> list[dict[str, float]]:
     options = vars(setting.options)
-    # Three JVMs share the cores while they compile, so they get twice the time.
-    warmup = options["warmup"] * min(nodes, 2) if subject.name == "kafka" else 0
-    with Application(client, subject.bootstrap, TOPIC, RATE, CONSUMERS) as application:
-        time.sleep(max(warmup, client.warmup_s))
+    with Application(client, subject.bootstrap, TOPIC, RATE, CONSUMERS, settings=getattr(subject, "client_settings", None)) as application:
+        time.sleep(client.warmup_s)
+        jit.warm(setting, subject, time.sleep)
         windows = [watch(subject, options["secs"]) for _ in range(options["runs"])]
         samples = application.finish()
     runs = [window.values(samples) for window in windows]
@@ -81,14 +83,42 @@ def measure(nodes: int, client: Client, key: str, setting: Setting) -> dict[str,
     return {name: [run[key] for run in runs] for name, runs in results[nodes, client].items()}
 
 
+def run_alone(setting: Setting, subject: Any) -> list[dict[str, float]]:
+    try:
+        subject.start()
+        subject.create(TOPIC, PARTITIONS)
+        return run_load(setting, subject, len(subject.brokers), LIBRDKAFKA)
+    finally:
+        subject.stop()
+
+
+@SharedRuns
+def secured(setting: Setting) -> Runs:
+    return {name: run_alone(setting, SecuredCluster(name, setting.folder / name)) for name in setting.brokers()}
+
+
+@SharedRuns
+def small_heap(setting: Setting) -> Runs:
+    if "kafka" not in setting.subjects:
+        return {}
+    subject = new_subject("kafka", setting.folder, {"log.cleaner.dedupe.buffer.size": str(2 << 20)})  # the default takes 128 MiB
+    subject.broker.heap = SMALL_HEAP
+    return {"kafka": run_alone(setting, subject)}
+
+
 def figures_of(nodes: int, client: Client) -> Iterator[Figure]:
     name = figure_name(nodes, client)
     where = "one node" if nodes == 1 else "three nodes, RF 3"
     yield Figure(name, f"{where}: 100 partitions, 5,000 keyed records/s, two consumers, {client.title}: CPU", "µs/record",
-                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.18 if nodes == 1 else 0.33)
+                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.2 if nodes == 1 else 0.33)
     yield Figure(f"{name}-p99", "the same: produce to consume, p99", "ms", functools.partial(measure, nodes, client, "p99"), group=name)
     yield Figure(f"{name}-memory", "the same: resident memory of the largest node", "MB", functools.partial(measure, nodes, client, "memory"),
                  at_most=60, group=name)
 
 
-FIGURES = [figure for nodes in (1, NODES) for client in CLIENTS for figure in figures_of(nodes, client)]
+FIGURES = [
+    *(figure for nodes in (1, NODES) for client in CLIENTS for figure in figures_of(nodes, client)),
+    Figure("small-heap", f"the load of `app`, Kafka with a heap of {SMALL_HEAP}: resident memory", "MB", small_heap.of("memory")),
+    Figure("small-heap-p99", "the same: produce to consume, p99", "ms", small_heap.of("p99"), group="small-heap"),
+    Figure("cluster-secured", "the load of `cluster-app` with TLS, SCRAM, ACLs and zstd: CPU", "µs/record", secured.of("cpu"), share_of_kafka=0.35),
+]

@@ -6,6 +6,7 @@ import statistics
 import threading
 import time
 
+import jit
 from figures import Figure, gigabytes, loadgen, millions, notes, with_cpu
 from harness.batches import batch
 from harness.cases import Context
@@ -165,7 +166,8 @@ def _in_turn(setting, warm, measure, properties=None):
 
 
 def _warm(setting, subject, arguments):
-    loadgen(subject.port, subject.fresh_topic(), arguments, setting.options.warmup if subject.name == "kafka" else 1)
+    loadgen(subject.port, subject.fresh_topic(), arguments, 1)
+    jit.warm(setting, subject, lambda secs: loadgen(subject.port, subject.fresh_topic(), arguments, secs))
 
 
 def _produce(setting):

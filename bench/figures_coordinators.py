@@ -88,6 +88,13 @@ def producers_of(subject: ClusterSubject) -> Iterator[list[Producer]]:
         yield [Producer(name, connections[find_coordinator(subject.port, name, TRANSACTION_KEY)], list(connections.values())) for name in names]
 
 
+def prepare_transactions(subject: ClusterSubject) -> None:
+    create_topic(subject, TOPIC, [rotated(node) for node in range(1, NODES + 1)])
+    subject.until_served(TOPIC, NODES)
+    find_coordinator(subject.port, "any", TRANSACTION_KEY)
+    subject.until_served("__transaction_state", 50, within=60)
+
+
 def commit_for(producers: list[Producer], secs: float) -> list[float]:
     end = time.monotonic() + secs
     return [producer.commit_one() for producer in itertools.takewhile(lambda _: time.monotonic() < end, itertools.cycle(producers))]
@@ -100,10 +107,7 @@ def measure_transactions(setting: Setting) -> dict[str, list[dict[str, float]]]:
     options: Any = setting.options
 
     def warm(subject: ClusterSubject) -> None:
-        create_topic(subject, TOPIC, [rotated(node) for node in range(1, NODES + 1)])
-        subject.until_served(TOPIC, NODES)
-        find_coordinator(subject.port, "any", TRANSACTION_KEY)
-        subject.until_served("__transaction_state", 50, within=60)
+        prepare_transactions(subject)
         with producers_of(subject) as producers:
             commit_for(producers, options.warmup if subject.name == "kafka" else 1)
 
@@ -211,8 +215,8 @@ def measure_join(setting: Setting) -> Runs:
             heartbeat_until_stable(members)
             warm_until = time.monotonic() + (options.warmup if name == "kafka" else 0)
             while time.monotonic() < warm_until:
-                join_cpu_ms(subject.process.cpu_seconds, members)
-            out[name] = [join_cpu_ms(subject.process.cpu_seconds, members) for _ in range(options.runs)]
+                join_cpu_ms(subject.cpu_seconds, members)
+            out[name] = [join_cpu_ms(subject.cpu_seconds, members) for _ in range(options.runs)]
     return out
 
 

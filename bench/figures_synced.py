@@ -1,10 +1,13 @@
 """What flush.messages=1 costs 64 producers that each wait for one record of 1 KiB, on a partition of their own."""
 import dataclasses
 import functools
+import os
 from typing import Any
 
+import jit
 from figures import Figure, Load, Runs, Setting, SharedRuns, loadgen, millions, single_nodes, with_cpu
 from figures_cluster import ClusterSubject
+from subjects import PROGRAMS, new_subject
 
 PRODUCERS = Load(["--mode", "produce", "--conns", 64, "--depth", 1, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1], millions,
                  partitions=64)
@@ -29,8 +32,7 @@ def one_node(setting: Setting) -> Runs:
     runs: Runs = {}
     with single_nodes(setting, setting.brokers()) as subjects:
         for subject in subjects:
-            if subject.name == "kafka" and options["warmup"]:
-                run_both(subject, options["warmup"] / 2)
+            jit.warm(setting, subject, functools.partial(run_both, subject))
         for subject in subjects * options["runs"]:
             runs.setdefault(subject.name, []).append(run_both(subject, options["secs"]))
     return runs
@@ -49,6 +51,20 @@ def three_nodes(setting: Setting) -> Runs:
         subject.stop()
 
 
+def on_slow_disks(nodes: int, setting: Setting) -> dict[str, list[float]]:
+    if "moldau" not in setting.subjects:
+        return {}
+    options = vars(setting.options)
+    subject: Any = new_subject("moldau", setting.folder) if nodes == 1 else ClusterSubject("moldau", setting.folder, formatted=False)
+    for broker in subject.brokers:
+        broker.formatted, broker.environment = False, {**os.environ, "LD_PRELOAD": str(PROGRAMS / "libslow_sync.so")}
+    try:
+        subject.start()
+        return {"moldau": [run_load(subject, SYNCED, options["secs"])["rate"] for _ in range(options["runs"])]}
+    finally:
+        subject.stop()
+
+
 TITLE = "64 producers on 64 partitions, one record of 1 KiB in flight each"
 node_figure = functools.partial(Figure, group="synced", shares_kafka=True)
 cluster_figure = functools.partial(Figure, group="cluster-synced")
@@ -62,4 +78,6 @@ FIGURES = [
     cluster_figure("cluster-synced", "the same with flush.messages=1", "requests/s", three_nodes.of("synced")),
     cluster_figure("cluster-synced-share", "the same", "of the unsynced rate", three_nodes.of("share"), at_least=0.5),
     cluster_figure("cluster-synced-p99", "the same: p99", "ms", three_nodes.of("synced p99")),
+    Figure("slow-sync", "64 synced producers, each sync 2 ms slower", "requests/s", functools.partial(on_slow_disks, 1), at_least=17_000),
+    Figure("cluster-slow-sync", "the same on three nodes, RF 3", "requests/s", functools.partial(on_slow_disks, 3), at_least=8000),
 ]

@@ -141,7 +141,9 @@ def on_minio(setting: Setting, stack: contextlib.ExitStack) -> Values:
         node.broker.properties[ENDPOINT] = f"http://127.0.0.1:{port}"
         node.restart("old")
         yield figure, "floor", download_seconds(minio, port, objects) / gigabytes
-        yield figure, "moldau", node.read("old")["seconds"] / gigabytes
+        result, cpu = with_cpu(node.subject.cpu_seconds, lambda: node.read("old"))
+        yield figure, "moldau", result["seconds"] / gigabytes
+    yield "tier-cold-cpu", "moldau", cpu / gigabytes
     yield "tier-p99", "moldau", relative_p99(node, "MinIO", vars(setting.options)["secs"])
     node.close()
     yield "tier-memory", "moldau", node.peak_bytes / 1e6
@@ -216,6 +218,7 @@ def tier_figure(name: str, title: str, unit: str, scenario: Scenario, **target: 
 P99_TITLE, P99_UNIT = "produce p99 beside uploads and remote reads of 50 MB/s each", "times that without them"
 FIGURES = [
     tier_figure("tier-read", f"reading {TOPIC_BYTES / 1e9:g} GB from MinIO, cold cache; floor: plain downloads", "s/GB", on_minio, floors=1.428),
+    tier_figure("tier-cold-cpu", "the same: the node's CPU", "s/GB", on_minio),
     tier_figure("tier-read-delayed", "the same with 30 ms added to each request", "s/GB", on_minio, floors=1.428),
     tier_figure("tier-p99", f"MinIO: {P99_TITLE}", P99_UNIT, on_minio, at_most=1.5),
     tier_figure("tier-memory", "peak resident memory under these loads", "MB", on_minio, at_most=100),

@@ -14,7 +14,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from figures import FETCH, LARGE, OPEN, Figure, Setting, gigabytes, loadgen, notes, with_cpu
+import jit
+from figures import FETCH, LARGE, OPEN, PRELOAD_SECS, Figure, Setting, gigabytes, loadgen, notes, with_cpu
 from harness.certificates import RSA, Authority
 from harness.messages import Apis, read_response, request_frame
 from harness.processes import free_port, raise_descriptor_limit
@@ -60,22 +61,22 @@ def _started(setting: Setting) -> Iterator[dict[str, Secured]]:
 
 
 def _cpu_per_gigabyte(arguments: list[Any]) -> Callable[[Setting], Runs]:
-    def one_run(broker: Secured, secs: float, fill_secs: float) -> float:
+    def one_run(broker: Secured, secs: float) -> float:
         topic = broker.subject.fresh_topic()
         if arguments is FETCH:
-            broker.load(topic, LARGE, fill_secs)
-        result, cpu = with_cpu(broker.subject.process.cpu_seconds, lambda: broker.load(topic, arguments, secs))
+            broker.load(topic, LARGE, PRELOAD_SECS)
+        result, cpu = with_cpu(broker.subject.cpu_seconds, lambda: broker.load(topic, arguments, secs))
         return float(cpu / gigabytes(result))
 
     def measure(setting: Setting) -> Runs:
         options: Any = setting.options
         with _started(setting) as brokers:
             if "kafka" in brokers:
-                one_run(brokers["kafka"], options.warmup, options.secs / 2)
+                jit.warm(setting, brokers["kafka"].subject, functools.partial(one_run, brokers["kafka"]))
             out: Runs = {name: [] for name in brokers}
             for _ in range(options.runs):
                 for name, broker in brokers.items():
-                    out[name].append(one_run(broker, options.secs, options.secs / 2))
+                    out[name].append(one_run(broker, options.secs))
             return out
     return measure
 

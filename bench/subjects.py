@@ -5,6 +5,8 @@ import socket
 import sys
 import time
 
+import jit
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests"))
 from harness.broker import MOLDAU, KafkaBroker, MoldauBroker  # noqa: E402
@@ -36,11 +38,11 @@ def measured_program():
 
 
 def cpu_seconds(process):
-    """User and system time of all its threads, from its CPU clock. /proc counts in steps of 10 ms, too coarse for a short, light load."""
+    """User and system time from its CPU clock, without a JVM's compiler threads. /proc counts in steps of 10 ms, too coarse for a light load."""
     clock = ctypes.c_int()
     if ctypes.CDLL(None).clock_getcpuclockid(process.pid, ctypes.byref(clock)) != 0:
         raise ProcessLookupError(f"{process.command[0]} has ended:\n{process.output()[-2000:]}")
-    return time.clock_gettime(clock.value)
+    return time.clock_gettime(clock.value) - jit.compiler_seconds(process.pid)
 
 
 class BrokerSubject:
@@ -54,6 +56,10 @@ class BrokerSubject:
     def stop(self):
         if self.broker.alive:
             self.broker.kill9()
+
+    @property
+    def brokers(self):
+        return [self.broker]
 
     @property
     def process(self):

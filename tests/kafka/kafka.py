@@ -133,7 +133,8 @@ def java(main, arguments=(), jvm=TOOL_JVM, classpath=(), version=VERSION):
 
 
 def node_command(properties, heap="1G", version=VERSION, plugins=()):
-    jvm = [f"-Xms{heap}", *BROKER_JVM] if as_shipped else TEST_NODE_JVM
+    # bench/jit.py reads the times of the compiler threads, so none may end.
+    jvm = [f"-Xms{heap}", "-XX:-UseDynamicNumberOfCompilerThreads", *BROKER_JVM] if as_shipped else TEST_NODE_JVM
     return java("kafka.Kafka", [properties], [*jvm, f"-Xmx{heap}"], plugins, version)
 
 

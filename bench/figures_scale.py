@@ -1,0 +1,42 @@
+"""One node with 100,000 partitions and 20,000 connections, beside one with a tenth of both. Moldau alone."""
+import contextlib
+import pathlib
+import time
+
+from figures import OPEN, Figure, Runs, Setting, SharedRuns, loadgen, millions, with_cpu
+from figures_node import PARTITIONS, _fill
+from harness.client import Connection
+from subjects import new_subject
+
+TOPICS, CONNECTIONS_PER_TOPIC = 100, 200
+UNITS = {"memory": "MB", "start": "s", "idle": "% of a core", "request": "µs of CPU"}
+
+
+def measure_node(folder: pathlib.Path, topics: int, secs: float) -> dict[str, float]:
+    subject = new_subject("moldau", folder)
+    with contextlib.ExitStack() as stack:
+        stack.callback(subject.stop)
+        _fill(subject.start(), topics)
+        subject.broker.stop(within=900)
+        began = time.monotonic()
+        subject.broker.start(within=900)
+        subject.until_led(f"many-{topics - 1}", PARTITIONS)
+        values = {"start": time.monotonic() - began}
+        for _ in range(topics * CONNECTIONS_PER_TOPIC):
+            stack.enter_context(Connection(subject.port)).call("ApiVersions", 0, {})
+        values["idle"] = with_cpu(subject.cpu_seconds, lambda: time.sleep(3 * secs))[1] / (3 * secs) * 100
+        result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, "many-0", OPEN, secs))
+        return values | {"request": cpu / millions(result), "memory": subject.process.resident_bytes() / 1e6}
+
+
+@SharedRuns
+def scale(setting: Setting) -> Runs:
+    if "moldau" not in setting.subjects:
+        return {}
+    tenth, full = (measure_node(setting.folder / str(topics), topics, vars(setting.options)["secs"]) for topics in (TOPICS // 10, TOPICS))
+    return {"moldau": [full | {f"{key} growth": full[key] / tenth[key] for key in full}]}
+
+
+FIGURES = [figure for key, unit in UNITS.items() for figure in (
+    Figure(f"scale-{key}", f"100,000 partitions, 20,000 connections: {key}", unit, scale.of(key), group="scale"),
+    Figure(f"scale-{key}-growth", "the same", "times that of a tenth", scale.of(f"{key} growth"), at_most=10, group="scale"))]
