@@ -7,7 +7,9 @@ from typing import Any
 
 from app_client import LIBRDKAFKA, Application
 from figures import loadgen
-from figures_cluster import ClusterSubject
+from figures_backlog import age
+from figures_coordinators import commit_for, prepare_transactions, producers_of
+from secured_cluster import SecuredCluster
 from subjects import new_subject
 
 APPLICATION_S = 5
@@ -15,21 +17,29 @@ SINGLE = ["--conns", 16, "--depth", 1, "--batch-records", 1, "--requests", 10_00
 PIPELINED = ["--conns", 8, "--depth", 16, "--batch-records", 1, "--record-bytes", 100, "--requests", 20_000]
 BULK = ["--conns", 4, "--requests", 5000]
 FETCH = ["--mode", "fetch", "--conns", 4, "--requests", 2000]
-LOADS = [("plain", SINGLE), ("plain", PIPELINED), ("plain", BULK), ("plain", FETCH), ("synced", SINGLE)]
+LARGE_BATCHES = ["--conns", 4, "--batch-records", 256, "--requests", 500]
+LOADS = [("plain", SINGLE), ("plain", PIPELINED), ("plain", BULK), ("plain", LARGE_BATCHES), ("plain", FETCH), ("synced", SINGLE)]
 
 
-def train(subject: Any, nodes: list[Any], **placement: int) -> None:
+def train(subject: Any, clients: list[dict[str, str]], **placement: int) -> None:
     try:
         subject.start()
         subject.create("app", 100)
-        with Application(LIBRDKAFKA, subject.bootstrap, "app", 5000, 2) as application:
-            time.sleep(APPLICATION_S)
-            application.finish()
-        subject.create("plain", 16, **placement)
+        for settings in clients:
+            with Application(LIBRDKAFKA, subject.bootstrap, "app", 5000, 2, settings=settings) as application:
+                time.sleep(APPLICATION_S)
+                application.finish()
+        subject.create("plain", 16, configs={"segment.bytes": str(16 << 20)}, **placement)
         subject.create("synced", 16, configs={"flush.messages": "1"}, **placement)
         for topic, arguments in LOADS:
             loadgen(subject.port, topic, arguments, secs=10, warmup=0)
-        for node in nodes:
+        age(subject, "plain")
+        loadgen(subject.port, "plain", FETCH, secs=10, warmup=0)
+        if isinstance(subject, SecuredCluster):
+            prepare_transactions(subject)
+            with producers_of(subject) as producers:
+                commit_for(producers, APPLICATION_S)
+        for node in subject.brokers:
             node.stop()  # only a clean exit writes the profile
     finally:
         subject.stop()
@@ -37,10 +47,9 @@ def train(subject: Any, nodes: list[Any], **placement: int) -> None:
 
 def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
-        one = new_subject("moldau", pathlib.Path(folder) / "one")
-        train(one, [one.broker])
-        three = ClusterSubject("moldau", pathlib.Path(folder) / "three")
-        train(three, three.brokers, leader=1)
+        train(new_subject("moldau", pathlib.Path(folder) / "one"), [{}, {"compression.type": "lz4", "linger.ms": "100"}])
+        three = SecuredCluster("moldau", pathlib.Path(folder) / "three")
+        train(three, [{}, three.client_settings], leader=1)
 
 
 if __name__ == "__main__":
