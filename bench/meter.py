@@ -6,7 +6,7 @@ import re
 import shutil
 import struct
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Self
 
 from subjects import PROGRAMS, ROOT, new_subject
@@ -56,11 +56,11 @@ class MeteredNode:
         self.subject.stop()
 
     @contextlib.contextmanager
-    def counting(self) -> Iterator[Counts]:
+    def counting(self, system_calls: Callable[[int, Counts], contextlib.AbstractContextManager[None]] = counting_system_calls) -> Iterator[Counts]:
         """The counts are complete when the block has ended."""
         counts: Counts = {}
         first_hops, hops = self._hops(), self._hops()
-        with counting_system_calls(self.subject.process.pid, counts):
+        with system_calls(self.subject.process.pid, counts):
             before = self._totals()
             yield counts
             counts |= {key: total - before[key] for key, total in self._totals().items()}

@@ -130,7 +130,7 @@ def fuzzing(flags: Sequence[str]) -> Part:
 
 def run_default(run: Run, slow: bool) -> None:
     flags, not_slow = (["--all"], []) if slow else ([], ["/Slow"])
-    if not run.part(build("release")):
+    if not run.part(build("release", "all", "loadgen", "call_counter")):
         return
     cases = [pytest("cases", "not alone and not full and not fuzz", QUICK_WORKERS)]
     if slow:

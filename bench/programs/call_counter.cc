@@ -5,6 +5,7 @@
 #include <mimalloc.h>
 #include <pthread.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -24,6 +25,7 @@ constinit CallCounts* call_counts = &counts_before_mapping;
   const char* path = std::getenv("CALL_COUNTS");
   const int file = path ? ::open(path, O_RDWR | O_CLOEXEC) : -1;
   if (file < 0) return;
+  ::prctl(PR_SET_PTRACER, ::getppid());  // the benchmark's strace may attach
   void* mapping = ::mmap(nullptr, sizeof(CallCounts), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   if (mapping != MAP_FAILED) call_counts = static_cast<CallCounts*>(mapping);
   ::close(file);

@@ -1,0 +1,62 @@
+"""Prints, as JSON, what one request costs a node in counts that need no clock. tests/system/test_request_costs.py has their limits.
+
+  request_costs.py FOLDER
+"""
+import contextlib
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+
+from figures import loadgen
+from figures_backlog import age
+from meter import Counts, MeteredNode
+
+ONE_AT_A_TIME = ["--conns", 1, "--depth", 1]
+PRODUCE = ["--mode", "produce", "--requests", 4000]
+READ_ALL = ["--mode", "fetch", "--once", 1]
+
+
+@contextlib.contextmanager
+def tracing(pid: int, counts: Counts) -> Iterator[None]:
+    """Needs no privileges, unlike perf. It slows the node, which changes no count while requests come one at a time."""
+    with subprocess.Popen(["strace", "-f", "-c", "-U", "calls,name", "-p", str(pid)], stderr=subprocess.PIPE, text=True) as strace:
+        try:
+            assert strace.stderr
+            line = strace.stderr.readline()
+            assert "attached" in line, line
+            yield
+        finally:
+            strace.send_signal(signal.SIGINT)
+            table = strace.communicate()[1]
+    print(table, file=sys.stderr)
+    counts["system calls"] = int(table.split()[-2])
+
+
+def bytes_read(pid: int) -> int:
+    """From files, also by sendfile."""
+    return int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
+
+
+def costs(node: MeteredNode, topic: str, arguments: list[object]) -> Counts:
+    pid = node.subject.process.pid
+    with node.counting(tracing) as counts:
+        before = bytes_read(pid)
+        result = loadgen(node.subject.port, topic, [*ONE_AT_A_TIME, *arguments], 120, warmup=0)
+        read = bytes_read(pid) - before
+    return {key: counts[key] / result["requests"] for key in ("system calls", "allocations")} | {"bytes read": read / result["bytes"]}
+
+
+def main(folder: str) -> None:
+    with MeteredNode(pathlib.Path(folder), lanes=1) as node:
+        topic = node.subject.fresh_topic({"segment.bytes": 16 << 20}, partitions=1)
+        results = {"produce": costs(node, topic, PRODUCE), "recent fetch": costs(node, topic, READ_ALL)}
+        age(node.subject, topic)
+        results |= {"first fetch": costs(node, topic, READ_ALL), "repeated fetch": costs(node, topic, READ_ALL)}
+    print(json.dumps(results))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

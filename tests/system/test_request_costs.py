@@ -1,0 +1,25 @@
+"""Keeps a feature from making requests more expensive unnoticed. Raise a limit only with a reason."""
+import json
+import sys
+
+import pytest
+
+from harness import ROOT
+from harness.processes import run
+
+# For a produce of 16 KiB or a fetch of 1 MiB. Bytes read are relative to those served; sendfile counts once.
+LIMITS = {
+    "produce": {"system calls": 6, "allocations": 12, "bytes read": 0.01},
+    "recent fetch": {"system calls": 14, "allocations": 30, "bytes read": 1.1},
+    "first fetch": {"system calls": 36, "allocations": 72, "bytes read": 2.1},
+    "repeated fetch": {"system calls": 15, "allocations": 32, "bytes read": 1.2},
+}
+
+
+@pytest.mark.alone
+def test_requests_stay_cheap(tmp_path):
+    done = run([sys.executable, ROOT / "bench" / "request_costs.py", tmp_path], within=120, check=True)
+    costs = json.loads(done.stdout)
+    excess = {(load, key): costs[load][key] for load, limits in LIMITS.items() for key in limits if costs[load][key] > limits[key]}
+    assert not excess, done.stderr
+    assert costs["first fetch"]["bytes read"] > 1.9, "older data is verified before it is sent"
