@@ -1,14 +1,16 @@
 """One node with 100,000 partitions and 20,000 connections, beside one with a tenth of both. Moldau alone."""
 import contextlib
 import pathlib
+import resource
 import time
 
-from figures import OPEN, Figure, Runs, Setting, SharedRuns, loadgen, millions, with_cpu
+from figures import OPEN, Figure, Runs, Setting, SharedRuns, loadgen, millions, notes, with_cpu
 from figures_node import PARTITIONS, _fill
 from harness.client import Connection
 from subjects import new_subject
 
-TOPICS, CONNECTIONS_PER_TOPIC = 100, 200
+TOPICS = 100
+CONNECTIONS = min(20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 4)  # a node keeps most descriptors for its logs
 UNITS = {"memory": "MB", "start": "s", "idle": "% of a core", "request": "µs of CPU"}
 
 
@@ -22,7 +24,7 @@ def measure_node(folder: pathlib.Path, topics: int, secs: float) -> dict[str, fl
         subject.broker.start(within=900)
         subject.until_led(f"many-{topics - 1}", PARTITIONS)
         values = {"start": time.monotonic() - began}
-        for _ in range(topics * CONNECTIONS_PER_TOPIC):
+        for _ in range(CONNECTIONS * topics // TOPICS):
             stack.enter_context(Connection(subject.port)).call("ApiVersions", 0, {})
         values["idle"] = with_cpu(subject.cpu_seconds, lambda: time.sleep(3 * secs))[1] / (3 * secs) * 100
         result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, "many-0", OPEN, secs))
@@ -33,10 +35,12 @@ def measure_node(folder: pathlib.Path, topics: int, secs: float) -> dict[str, fl
 def scale(setting: Setting) -> Runs:
     if "moldau" not in setting.subjects:
         return {}
+    if CONNECTIONS < 20_000:
+        notes.append("scale: the hard limit of open files is too low for 20,000 connections.")
     tenth, full = (measure_node(setting.folder / str(topics), topics, vars(setting.options)["secs"]) for topics in (TOPICS // 10, TOPICS))
     return {"moldau": [full | {f"{key} growth": full[key] / tenth[key] for key in full}]}
 
 
 FIGURES = [figure for key, unit in UNITS.items() for figure in (
-    Figure(f"scale-{key}", f"100,000 partitions, 20,000 connections: {key}", unit, scale.of(key), group="scale"),
+    Figure(f"scale-{key}", f"100,000 partitions, {CONNECTIONS:,} connections: {key}", unit, scale.of(key), group="scale"),
     Figure(f"scale-{key}-growth", "the same", "times that of a tenth", scale.of(f"{key} growth"), at_most=10, group="scale"))]
