@@ -14,10 +14,10 @@ PANELS = {  # by figure: the title, and which values are better
     "app-memory": ("Memory under that load; Kafka has a 1 GiB heap", "lower"),
     "cluster-app": ("CPU for that load on three nodes", "lower"),
     "first": ("Empty directory to the first record", "lower"),
-    "producers-rate": ("64 producers", "higher"),
     "synced": ("64 producers, every record synced", "higher"),
-    "producer-perf-test": ("Kafka's producer-perf-test", "higher"),
-    "consumer-perf-test": ("Kafka's consumer-perf-test", "higher"),
+    "perf-steady": ("CPU under Kafka's perf tools", "lower"),
+    "fetch-recent": ("CPU for reading recent writes", "lower"),
+    "fetch-once": ("CPU for the first read of a backlog", "lower"),
 }
 SUBJECTS = {"moldau": "Moldau", "kafka": "Kafka 4.4"}
 COLUMNS, PANEL_WIDTH, PANEL_HEIGHT, MARGIN = 2, 410, 104, 20
@@ -55,7 +55,7 @@ def draw(results: Mapping[str, Any]) -> str:
              "<title>Moldau beside Apache Kafka</title>", f"<style>{STYLE}</style>", '<rect width="100%" height="100%" rx="6" class="page"/>']
     for index, row in enumerate(rows):
         lines += panel(row, MARGIN + index % COLUMNS * PANEL_WIDTH, MARGIN + index // COLUMNS * PANEL_HEIGHT)
-    caption = f"Medians. Nodes and clients share {results['machine']}. Moldau: {results['program']['build']}."
+    caption = f"Nodes and clients share {results['machine']}. Moldau: {results['program']['build']}."
     return "\n".join([*lines, text(MARGIN, bottom + 4, caption, "note"), "</svg>\n"])
 
 
