@@ -14,7 +14,7 @@ TOPIC, GROUP, LITERAL, ALL, ALLOW = 2, 3, 3, 2, 3
 class SecuredCluster(ClusterSubject):
     def __init__(self, name: str, folder: pathlib.Path) -> None:
         authority: Any = Authority(folder / "ca")
-        super().__init__(name, folder, properties={
+        super().__init__(name, folder, properties={  # type: ignore[no-untyped-call]
             **authority.issue("server").key_store(), **authority.trust_store(), **REPLICATED_STATE,
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SAFE:SASL_SSL", "inter.broker.listener.name": "SAFE",
             "sasl.enabled.mechanisms": MECHANISM, "sasl.mechanism.inter.broker.protocol": MECHANISM,
@@ -31,7 +31,7 @@ class SecuredCluster(ClusterSubject):
             "sasl.mechanism": MECHANISM, "sasl.username": "app", "sasl.password": PASSWORD, "compression.type": "zstd"}
 
     def start(self) -> Self:
-        super().start()
+        super().start()  # type: ignore[no-untyped-call]
         response = self.brokers[0].call("CreateAcls", 2, {"creations": [
             {"resource_type": kind, "resource_name": "*", "resource_pattern_type": LITERAL, "principal": "User:app", "host": "*",
              "operation": ALL, "permission_type": ALLOW} for kind in (TOPIC, GROUP)]})
