@@ -273,10 +273,11 @@ def a_partition_that_cannot_be_followed_holds_up_no_other(context):
     for name in names:
         # The leader would serve a small batch from its cache, undamaged.
         rdkafka.produce_all(cluster, name, [{"value": "precious".ljust(20_000)}], acks="all")
-    # A new access time would make the leader verify the batch itself.
+    # A new access or modification time would make the leader verify the batch itself.
     with open(os.open(next((leader.data / f"{damaged}-0").glob("*.log")), os.O_RDWR | os.O_NOATIME), "r+b") as segment:
-        segment.seek(segment.read().index(b"precious"))
-        segment.write(b"q")
+        before = os.stat(segment.fileno())
+        os.pwrite(segment.fileno(), b"q", segment.read().index(b"precious"))
+        os.utime(segment.fileno(), ns=(before.st_atime_ns, before.st_mtime_ns))
     follower.start()
     cluster.in_sync(intact, 2)
     rdkafka.produce_all(cluster, intact, [{"value": str(n)} for n in range(100)], acks="all")
