@@ -134,6 +134,18 @@ bool Leader::on_append(Offset log_end, Instant now) {
   return raise_high_watermark(now);
 }
 
+void Leader::on_unsynced_append(Offset log_end) {
+  ASSERT(log_end > log_end_);
+  if (!unsynced_from_) unsynced_from_ = log_end_;
+  log_end_ = log_end;
+}
+
+bool Leader::on_synced(Offset end, Instant now) {
+  if (!unsynced_from_ || end <= *unsynced_from_) return false;
+  unsynced_from_ = end < log_end_ ? std::optional(end) : std::nullopt;
+  return raise_high_watermark(now);
+}
+
 bool Leader::on_durable(Offset up_to, Instant now) {
   if (durable_ || up_to < epoch_start_) return false;
   durable_ = true;
@@ -181,7 +193,7 @@ Offset Leader::committable(Instant now) const {
 bool Leader::raise_high_watermark(Instant now) {
   if (high_watermark_ == log_end_ || !durable_ || awaits_metadata()) return false;
   if (!has_min_isr() && !is_planted(PlantedBug::kHighWatermarkUnderMinIsr)) return false;  // H2
-  const Offset end = committable(now);
+  const Offset end = std::min(committable(now), unsynced_from_.value_or(log_end_));
   if (end <= high_watermark_) return false;
   high_watermark_ = end;
   return true;

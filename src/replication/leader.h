@@ -84,6 +84,9 @@ class Leader {
   void set_rules(Rules rules) { rules_ = rules; }
   // The own log's end moved. True if the high watermark rose. `now` counts only with followers.
   bool on_append(Offset log_end, Instant now);
+  // Followers may fetch these records, but the high watermark stays below them until on_synced().
+  void on_unsynced_append(Offset log_end);
+  bool on_synced(Offset end, Instant now);  // true if the high watermark rose
 
   LeaderEpoch epoch() const { return term_.epoch; }
   PartitionEpoch partition_epoch() const { return term_.partition_epoch; }
@@ -192,6 +195,7 @@ class Leader {
   Offset epoch_start_;
   Offset log_end_;
   Offset high_watermark_;
+  std::optional<Offset> unsynced_from_;
   bool durable_;
 };
 

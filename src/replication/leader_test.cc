@@ -29,6 +29,18 @@ TEST(Leader, AloneItsLogIsCommittedAsSoonAsItIsAppended) {
   EXPECT_FALSE(it.on_append(Offset(12), kNow));
 }
 
+TEST(Leader, CommitsOnlyWhatItHasSyncedItself) {
+  Leader it = leader({b1, b2}, {b1, b2}, 10, 10);
+  it.on_unsynced_append(Offset(12));
+  it.on_unsynced_append(Offset(14));
+  EXPECT_FALSE(it.on_fetch({.replica = b2, .offset = Offset(14)}, Offset(14), kNow).high_watermark_rose);
+  EXPECT_FALSE(it.on_append(Offset(14), kNow));
+  EXPECT_TRUE(it.on_synced(Offset(12), kNow));
+  EXPECT_EQ(it.high_watermark(), Offset(12));
+  EXPECT_TRUE(it.on_synced(Offset(14), kNow));
+  EXPECT_EQ(it.high_watermark(), Offset(14));
+}
+
 TEST(Leader, AHighWatermarkAboveTheLogIsCutToItsEnd) {
   EXPECT_EQ(leader({b1, b2}, {b1, b2}, 50, 10).high_watermark(), Offset(10));
 }

@@ -337,10 +337,7 @@ Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGua
   owner_.note_append(appended);
   if (!appended) return std::unexpected(appended.error());
   const Offset end = appended->last_offset + int64_t{1};
-  if (owner_.must_flush_first())
-    owner_.sync();
-  else
-    role_.show(end);
+  role_.show_when_durable();
   return end;
 }
 
@@ -385,7 +382,8 @@ std::optional<ports::AppendOutcome> PartitionAppender::acknowledge(const AppendC
     role_.ack_waits().add(*ack, std::move(outcome), later.take());
     return std::nullopt;
   }
-  // The batch is neither acknowledged nor visible before it is durable. That holds for a duplicate of it too.
+  // The batch is neither acknowledged nor committed before it is durable. That holds for a duplicate of it too.
+  role_.show_to_followers();
   owner_.sync([this, ack, outcome = std::move(outcome), done = later.take()](const Status& flushed) mutable {
     if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
     if (!flushed || !ack || is_decided(*ack, outcome)) return done(std::move(outcome));

@@ -104,9 +104,24 @@ ErrorCode PartitionRole::check_leader(LeaderEpoch current_leader_epoch) const {
 // ---- the high watermark
 
 void PartitionRole::show(Offset end) {
+  if (!leader_) return;
+  const Instant now = leader_->has_followers() ? host_.lane.clock().now() : Instant();
+  if (leader_->on_synced(end, now)) grown();
   if (!leader_ || end <= leader_->log_end()) return;
   watches_.tell_followers(owner_.uncommitted().at_most());
-  if (leader_->on_append(end, leader_->has_followers() ? host_.lane.clock().now() : Instant())) grown();
+  if (leader_->on_append(end, now)) grown();
+}
+
+void PartitionRole::show_to_followers() {
+  if (!leader_ || !leader_->has_followers() || log().log_end() <= leader_->log_end()) return;
+  watches_.tell_followers(owner_.uncommitted().at_most());
+  leader_->on_unsynced_append(log().log_end());
+}
+
+void PartitionRole::show_when_durable() {
+  if (!owner_.must_flush_first()) return show(log().log_end());
+  show_to_followers();
+  owner_.sync();
 }
 
 // The high watermark has risen.

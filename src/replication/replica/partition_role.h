@@ -44,6 +44,9 @@ class PartitionRole {
 
   // ---- as the leader
   void show(Offset end);  // what is below counts towards the high watermark
+  // Lets the followers fetch the whole log before it is synced, so that their syncs overlap with this broker's.
+  void show_to_followers();
+  void show_when_durable();  // the whole log; it syncs first if flush.messages demands that
   AckWaits& ack_waits() { return ack_waits_; }
   void on_follower_fetch(const ports::FetchRequest& request, const ports::FetchPart& part,
                          ports::FetchOutcome& outcome);
