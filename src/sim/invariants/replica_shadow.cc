@@ -91,7 +91,7 @@ int64_t ReplicaShadow::position_behind_damage(const PagedBytes& file, int64_t of
                   last = intact ? next.last_offset().value : -1;
     if (base <= previous_last) begin = at;
     const bool has_moved =
-        intact && base != std::max(offset, previous_last + 1) &&
+        intact && base != offset && base != previous_last + 1 &&
         std::ranges::find(batches_, next.header().crc(), &ShadowBatch::crc) != batches_.end();
     at += intact ? next.size : 1;
     previous_last = last;
