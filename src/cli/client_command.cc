@@ -9,8 +9,8 @@
 #include "base/ascii.h"
 #include "base/escape.h"
 #include "cli/commands.h"
-#include "cli/endpoints.h"
 #include "cli/wait_notices.h"
+#include "client/endpoints.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -151,6 +151,19 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
                   .command_config = addresses->command_config};
   session.schemas = {addresses->schema_registry, [&] { return with.resolve_providers(properties); },
                      [&](std::string_view message) { session.warn(message); }};
+  session.with_other_cluster = [&](const std::string& path,
+                                   const std::function<Status(Cluster&)>& use) -> Status {
+    config::Properties of_other;
+    TRY_ASSIGN(const auto other_wire, connect_with_config(path, with, of_other));
+    TRY_ASSIGN(auto bootstrap,
+               parse_endpoints(path + ": bootstrap.servers", of_other["bootstrap.servers"], 9092));
+    Cluster other(*other_wire, {.bootstrap = std::move(bootstrap),
+                                .timeout = timeout,
+                                .software_version = with.version,
+                                .advises_options = false,
+                                .on_wait = on_wait});
+    return use(other);
+  };
   if (auto done = chosen->run(session); !done) {
     session.failed(done.error());
     if (done.error().code == ErrorCode::kInvalidRequest) return kWrongUse;

@@ -1,7 +1,9 @@
 // Lets the commands use the names of the Kafka client without a prefix. Only cli/ does so.
 #pragma once
+#include "client/admin/configs.h"
 #include "client/cluster.h"
 
 namespace moldau::cli {
 using namespace client;
+using client::ConfigResource;  // not that of the metadata
 }  // namespace moldau::cli

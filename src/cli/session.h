@@ -29,6 +29,9 @@ struct Session {
   std::function<std::function<bool()>()> catch_stop_signals;
   std::string command_config;  // the path of the client properties; empty: none
   SchemaEnvironment schemas;
+  // Calls `use` with the cluster that a file of client properties names in bootstrap.servers.
+  std::function<Status(const std::string& path, const std::function<Status(Cluster&)>& use)>
+      with_other_cluster;
 
   int exit_code = kDone;
   // One thing of several failed: a line on standard error; the others go on.

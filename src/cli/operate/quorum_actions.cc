@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
-#include "cli/endpoints.h"
 #include "cli/operate/voter_change.h"
+#include "client/endpoints.h"
 #include "client/operate/survey.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/add_raft_voter.h"

@@ -10,7 +10,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "cli/endpoints.h"
+#include "client/endpoints.h"
 #include "io/posix/descriptor.h"
 #include "io/posix/posix_file_system.h"
 
@@ -31,10 +31,10 @@ Result<ContextFile> parse_and_check(std::string_view bytes) {
   if (std::ssize(bytes) > kMaxContextFileBytes) return invalid_config("the file is larger than 1 MiB");
   TRY_ASSIGN(ContextFile file, ContextFile::parse(bytes));
   for (const Context& context : file.contexts()) {
-    TRY(parse_endpoints(fmt::format("[{}]: bootstrap.servers", context.name), context.bootstrap_servers,
-                        9092));
+    TRY(client::parse_endpoints(fmt::format("[{}]: bootstrap.servers", context.name),
+                                context.bootstrap_servers, 9092));
     if (!context.admin.empty())
-      TRY(parse_endpoints(fmt::format("[{}]: admin", context.name), context.admin, 9404));
+      TRY(client::parse_endpoints(fmt::format("[{}]: admin", context.name), context.admin, 9404));
   }
   return file;
 }

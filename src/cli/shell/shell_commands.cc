@@ -7,9 +7,9 @@
 #include <ostream>
 
 #include "base/escape.h"
-#include "cli/endpoints.h"
 #include "cli/shell/completion_scripts.h"
 #include "cli/shell/context_store.h"
+#include "client/endpoints.h"
 #include "registry/client/settings.h"
 
 namespace moldau::cli {

@@ -1,8 +1,8 @@
-#include "cli/endpoints.h"
+#include "client/endpoints.h"
 
 #include <gtest/gtest.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 TEST(Endpoints, TakesTheFormsThatKafkasClientsTake) {
@@ -21,4 +21,4 @@ TEST(Endpoints, RefusesMalformedAddresses) {
 }
 
 }  // namespace
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,4 +1,4 @@
-#include "cli/endpoints.h"
+#include "client/endpoints.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "config/value.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // ::1 has no port, ::1:9092 has one. Without brackets, a port needs four digits and a whole address before it.
@@ -57,4 +57,4 @@ Result<std::vector<io::Endpoint>> parse_endpoints(std::string_view option, std::
   return out;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client
