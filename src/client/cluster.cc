@@ -26,7 +26,8 @@ bool is_repeatable(int16_t key) {
   using protocol::ApiKey;
   constexpr ApiKey kRepeatable[] = {ApiKey::kMetadata,        ApiKey::kFindCoordinator,
                                     ApiKey::kInitProducerId,  ApiKey::kDescribeCluster,
-                                    ApiKey::kDescribeConfigs, ApiKey::kListPartitionReassignments};
+                                    ApiKey::kDescribeConfigs, ApiKey::kListPartitionReassignments,
+                                    ApiKey::kAlterMirror};
   return std::ranges::find(kRepeatable, static_cast<ApiKey>(key)) != std::end(kRepeatable);
 }
 

@@ -17,12 +17,15 @@ bool same_name(std::string_view a, std::string_view b) {
 
 const ApiInfo* find_api(int16_t key) {
   const auto apis = all_apis();
-  return key >= 0 && static_cast<size_t>(key) < apis.size() ? &apis[static_cast<size_t>(key)] : nullptr;
+  if (key >= 0 && static_cast<size_t>(key) < apis.size()) return &apis[static_cast<size_t>(key)];
+  const auto own = std::ranges::find(own_apis(), static_cast<ApiKey>(key), &ApiInfo::key);
+  return own == own_apis().end() ? nullptr : &*own;
 }
 
 const ApiInfo* find_api(std::string_view name) {
-  for (const ApiInfo& api : all_apis())
-    if (same_name(api.name, name) || same_name(api.upper_name, name)) return &api;
+  for (const auto apis : {all_apis(), own_apis()})
+    for (const ApiInfo& api : apis)
+      if (same_name(api.name, name) || same_name(api.upper_name, name)) return &api;
   return nullptr;
 }
 
@@ -33,7 +36,7 @@ const ApiInfo& api_info(ApiKey key) {
 }
 
 VersionRange advertised_versions(const ApiInfo& api, ListenerKind kind, bool unstable_enabled) {
-  if (!api.on(kind)) return {};
+  if (!api.on(kind) || is_own_api(api.key)) return {};
   VersionRange range = api.advertised;
   if (!unstable_enabled) range.last = std::min(range.last, api.last_stable);
   return range;

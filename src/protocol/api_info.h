@@ -31,8 +31,14 @@ struct ApiInfo {
   bool on(ListenerKind kind) const { return kind == ListenerKind::kBroker ? on_broker : on_controller; }
 };
 
-// By key, without gaps.
+// Kafka's, by key, without gaps.
 std::span<const ApiInfo> all_apis();
+// Moldau's. ApiVersions leaves them out, so that no client meets an unknown key. A node that supports kOwnApisFeature has them.
+std::span<const ApiInfo> own_apis();
+inline constexpr std::string_view kOwnApisFeature = "moldau.mirror.version";
+inline bool is_own_api(ApiKey key) {
+  return key >= own_apis().front().key;
+}
 const ApiInfo* find_api(int16_t key);            // null: unknown
 const ApiInfo* find_api(std::string_view name);  // Produce, produce, PRODUCE
 const ApiInfo& api_info(ApiKey key);

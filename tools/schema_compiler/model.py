@@ -149,5 +149,8 @@ def all_messages(units):
     return [m for unit in units for m in unit.messages]
 
 
+FIRST_OWN_API = 21000  # far from the keys of Kafka and of other brokers
+
+
 def all_apis(units):
     return sorted((a for unit in units for a in unit.apis), key=lambda a: a.key)

@@ -1,5 +1,5 @@
 """Writes what speaks of all messages: API keys and their table, record types, the list of messages."""
-from .model import all_apis, all_messages
+from .model import FIRST_OWN_API, all_apis, all_messages
 from .structs import enumerator, header_path, record_enum, shouted
 
 
@@ -48,13 +48,16 @@ def api_row(a):
 
 def registry(units):
     messages = sorted(all_messages(units), key=lambda m: (m.api is None, m.key if m.api else 0, m.kind, m.key, m.name))
-    apis = all_apis(units)
+    apis = [a for a in all_apis(units) if a.key < FIRST_OWN_API]
+    own = all_apis(units)[len(apis):]
     ok = [a.key for a in apis] == list(range(len(apis)))
     assert ok, "API keys have a gap"
     out = ["// Made from schema/.", '#include "protocol/api_info.h"']
     out += [f'#include "{header_path(unit)}"' for unit in units if unit.messages]
     out += ["", "namespace moldau::protocol {", "namespace {", "", "constexpr ApiInfo kApis[] = {", *map(api_row, apis), "};", "",
+            "constexpr ApiInfo kOwnApis[] = {", *map(api_row, own), "};", "",
             "constexpr const MessageInfo* kMessages[] = {", *(f"    &{m.name}::kInfo," for m in messages), "};", "",
             "}  // namespace", "", "std::span<const ApiInfo> all_apis() { return kApis; }",
+            "std::span<const ApiInfo> own_apis() { return kOwnApis; }",
             "std::span<const MessageInfo* const> all_messages() { return kMessages; }", "", "}  // namespace moldau::protocol", ""]
     return "\n".join(out)
