@@ -79,7 +79,7 @@ class Log {
     return appender_.append_as_leader(batches, how);
   }
   // Follower and Raft: takes the offsets and epochs that are in the batches. OFFSET_OUT_OF_RANGE if the first is below log
-  // end, INVALID_RECORD if they don't rise.
+  // end, INVALID_RECORD if they don't rise. It stops after a mirror's seal, because that changes the producers for the batches behind it.
   Result<AppendResult> append_as_follower(Bytes batches, const AppendOptions& how) {
     return appender_.append_as_follower(batches, how);
   }

@@ -23,6 +23,7 @@ enum class ControlType : int16_t {
   kSnapshotFooter = 4,
   kKraftVersion = 5,
   kKraftVoters = 6,
+  kMirrorSeal = 1000,  // Moldau's
 };
 
 std::array<uint8_t, 4> control_key(ControlType type);

@@ -215,6 +215,7 @@ io::IoResult<bool> LogLoader::hole_after(size_t index, Offset next) {
   const Offset base = log_.segments[index + 1].base;
   if (listed_.closed(log_.segments[index].base)) return false;  // its size was compared
   if (base <= next || how_.clean_shutdown || base <= how_.cleaned_to.value_or(Offset(0))) return false;
+  if (base - next > INT32_MAX / 2) return false;  // a copied gap that was too wide to lie inside a segment
   if (next >= contiguous_from_ || log_.producers.snapshots().empty() ||
       log_.producers.snapshots().back() < base)
     return true;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "log/state/mirror_seal.h"
 #include "log/state/producer_state.h"
 
 namespace moldau {
@@ -58,8 +59,9 @@ ProducerAppend::Pending& ProducerAppend::pending(ProducerId id) {
 
 Result<std::optional<DuplicateBatch>> ProducerAppend::add(const BatchHeader& batch,
                                                           const std::optional<EndTransactionMarker>& marker) {
-  if (!batch.has_producer_id()) return std::nullopt;
+  if (is_mirror_seal(batch)) seal_ = LogSeal{batch.base_sequence(), batch.base_offset(), batch.base_offset()};
   const ProducerId id = batch.producer_id();
+  if (!batch.has_producer_id() || id == kSealProducer) return std::nullopt;
   Pending& p = pending(id);
 
   if (rules_.origin == AppendOrigin::kClient && p.entry.epoch == batch.producer_epoch()) {
@@ -220,6 +222,7 @@ std::span<const AbortedTransaction> ProducerAppend::commit(WallMs now_ms) {
   if (first_step_) apply(*first_step_);
   for (const Step& step : other_steps_) apply(step);
   for (ProducerId id : verified_) state_.verifications_.erase(id);
+  if (seal_) state_.apply_seal(*seal_);
   return aborted_;
 }
 

@@ -41,6 +41,25 @@ const ProducerEntry* ProducerState::find(ProducerId id) const {
   return at == producers_.end() ? nullptr : &at->second;
 }
 
+std::optional<LogSeal> ProducerState::seal() const {
+  const ProducerEntry* entry = find(kSealProducer);
+  const ProducerBatch* batch = entry ? entry->last_batch() : nullptr;
+  if (!batch) return std::nullopt;
+  return LogSeal{batch->last_sequence, batch->first_offset(), batch->last_offset, entry->epoch.value == 1};
+}
+
+// Producers of this cluster may have the same ids as those of the mirror's source.
+void ProducerState::apply_seal(LogSeal next) {
+  if (const auto begun = seal(); begun && begun->tag == next.tag && !begun->is_complete)
+    next.first = begun->first;
+  absl::erase_if(producers_, [](const auto& producer) { return !producer.second.in_transaction(); });
+  producers_[kSealProducer] = {
+      .epoch = ProducerEpoch(ongoing_.empty() ? 1 : 0),
+      .last_seen_ms = 0,
+      .batch_count = 1,
+      .batches = {{{next.tag, static_cast<int32_t>(next.last - next.first), next.last}}}};
+}
+
 std::optional<Offset> ProducerState::first_undecided() const {
   if (ongoing_.empty()) return std::nullopt;
   return ongoing_.begin()->first;
@@ -89,7 +108,8 @@ VerificationGuard ProducerState::start_verification(ProducerId id, int32_t seque
 
 void ProducerState::remove_expired(WallMs now_ms, int64_t expiration_ms) {
   absl::erase_if(producers_, [&](const auto& producer) {
-    return !producer.second.in_transaction() && now_ms - producer.second.last_seen_ms >= expiration_ms;
+    return producer.first != kSealProducer && !producer.second.in_transaction() &&
+           now_ms - producer.second.last_seen_ms >= expiration_ms;
   });
   absl::erase_if(verifications_,
                  [&](const auto& running) { return now_ms - running.second.started_ms >= expiration_ms; });

@@ -30,6 +30,15 @@ namespace moldau {
 inline constexpr int32_t kNoSequence = -1;
 inline constexpr int kRememberedBatches = 5;
 
+// Its entry describes the log's last mirror seal, so that snapshots and truncation treat that like any producer state.
+inline constexpr ProducerId kSealProducer{0x7fff'ffff'5ea1'0000};
+
+struct LogSeal {
+  int32_t tag = 0;
+  Offset first, last;        // of its control batches; abort markers lie between them
+  bool is_complete = false;  // no transaction was open at the last one
+};
+
 // What a verified transactional append must present; 0: none.
 using VerificationGuard = uint64_t;
 inline constexpr VerificationGuard kNoVerificationGuard = 0;
@@ -77,6 +86,8 @@ class ProducerState {
   size_t size() const { return producers_.size(); }
   const absl::flat_hash_map<ProducerId, ProducerEntry>& entries() const { return producers_; }
 
+  std::optional<LogSeal> seal() const;
+
   // ---- transactions
   // First offset of the earliest open transaction.
   std::optional<Offset> first_undecided() const;
@@ -112,6 +123,8 @@ class ProducerState {
     ProducerEpoch epoch;
     bool supports_epoch_bump;
   };
+
+  void apply_seal(LogSeal next);
 
   absl::flat_hash_map<ProducerId, ProducerEntry> producers_;
   absl::flat_hash_map<ProducerId, Verification> verifications_;
@@ -174,6 +187,7 @@ class ProducerAppend {
   std::vector<Step> other_steps_;
   std::vector<ProducerId> verified_;  // whose verification ends with this append
   std::vector<AbortedTransaction> aborted_;
+  std::optional<LogSeal> seal_;  // no batch may be added after it
 };
 
 }  // namespace moldau

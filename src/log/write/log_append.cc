@@ -7,6 +7,7 @@
 #include "base/planted_bug.h"
 #include "log/segment/segment.h"
 #include "log/state/batch_frame.h"
+#include "log/state/mirror_seal.h"
 #include "log/write/log_appender.h"
 
 namespace moldau {
@@ -106,7 +107,9 @@ Result<AppendResult> LogAppender::append_as_follower(Bytes batches, const Append
       a.add_legacy(*batch, next);
     }
     next = batch->next_offset();
+    const bool seals = batch->magic == kMagic2 && is_mirror_seal(BatchHeader(batches.data() + at));
     at += static_cast<size_t>(batch->size);
+    if (seals) a.bytes = batches = batches.first(at);
   }
   return append(a, how);
 }

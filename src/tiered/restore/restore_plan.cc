@@ -202,6 +202,7 @@ class RestorePlanner {
     partition.end = newest.next_offset();
     partition.epochs.assign(epochs.entries().begin(), epochs.entries().end());
     for (const SnapshotEntry& producer : producers) {
+      if (producer.id == kSealProducer) continue;
       plan_.highest_producer = std::max(plan_.highest_producer, producer.id);
       if (producer.state.in_transaction())
         partition.open_transactions.push_back({producer.id, producer.state.transaction_start});
