@@ -20,6 +20,7 @@ set(EXTERNAL_security_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded wh
 set(EXTERNAL_coordinator_group_consumer ${STATIC_re2})  # xxHash is used as a header
 set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
 set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
+set(EXTERNAL_mirror ${STATIC_re2})
 set(EXTERNAL_sim_s3 ${STATIC_crypto})
 set(EXTERNAL_object_store_s3 ${STATIC_pugixml} ${STATIC_crypto})
 set(EXTERNAL_registry_protobuf ${STATIC_protobuf})
@@ -37,7 +38,7 @@ set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver ne
 list(JOIN COLD_FOLDERS "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner registry/avro)
+set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner mirror registry/avro)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 # Most tests link sim, and its subfolders need the whole server. The console's assets change with every edit of a page.
 set(UNMERGED_FOLDERS sim sim/s3 console/assets cmd)

@@ -48,6 +48,7 @@ constexpr SupportedFeature kSupportedFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
+    {kMirrorFeature, 0, 1},
     {kQuorumAcksFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},
@@ -59,6 +60,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
+    {kMirrorFeature, 0, 1},
     {kMoldauFeature, 0, kMoldauVersionWithConflicts},
     {kQuorumAcksFeature, 0, 1},
     {kShareFeature, 0, 2},
@@ -115,7 +117,8 @@ bool is_feature(std::string_view name) {
   constexpr std::string_view kNames[] = {kMetadataVersionFeature, kEligibleLeaderReplicasFeature,
                                          kGroupFeature,           kKraftFeature,
                                          kShareFeature,           kStreamsFeature,
-                                         kTransactionFeature,     kQuorumAcksFeature};
+                                         kTransactionFeature,     kQuorumAcksFeature,
+                                         kMirrorFeature};
   return std::ranges::find(kNames, name) != std::end(kNames);
 }
 

@@ -18,6 +18,7 @@ inline constexpr std::string_view kMetadataVersionFeature = "metadata.version";
 inline constexpr std::string_view kEligibleLeaderReplicasFeature = "eligible.leader.replicas.version";
 inline constexpr std::string_view kGroupFeature = "group.version";
 inline constexpr std::string_view kKraftFeature = "kraft.version";
+inline constexpr std::string_view kMirrorFeature = "moldau.mirror.version";  // the first mirror raises it
 // Says of a node at which of our own levels of metadata.version it can run; never finalized itself. A range has no holes, so
 // a node registers with Kafka's levels of metadata.version and with this.
 inline constexpr std::string_view kMoldauFeature = "moldau.version";

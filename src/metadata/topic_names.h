@@ -16,6 +16,8 @@ inline constexpr std::string_view kRemoteLogMetadataTopic = "__remote_log_metada
 
 // The topic configuration that marks an unfinished restore (metadata/backup/topic_restore.h).
 inline constexpr std::string_view kRestoringKey = "moldau.restoring";
+// The topic configurations that begin so hold the state of a mirrored topic (mirror/topic_mark.h). Clients cannot change them.
+inline constexpr std::string_view kMirrorKey = "moldau.mirror";
 
 bool is_legal_topic_name(std::string_view name);
 // INVALID_TOPIC_EXCEPTION with Kafka's sentence.

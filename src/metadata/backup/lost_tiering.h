@@ -8,11 +8,12 @@ namespace moldau {
 
 // True for a topic that went through a recovery in a cluster that uses tiered storage. A recovery raises the leader epochs by
 // kEpochsPerHistory, which tells such a topic from a later one.
-inline bool may_have_lost_tiering(const ClusterImage& image, std::string_view name) {
+inline bool may_have_lost_tiering(const ClusterImage& image, std::string_view name,
+                                  LeaderEpoch first_epoch = LeaderEpoch(0)) {
   if (history_number(image.epoch()) == 0 || !image.topic(kRemoteLogMetadataTopic)) return false;
   const TopicImage* topic = image.topic(name);
   const PartitionRegistration* first = topic ? topic->partition(PartitionId(0)) : nullptr;
-  return first && history_number(first->leader_epoch) > 0;
+  return first && history_number(first->leader_epoch) > history_number(first_epoch);
 }
 
 // For a topic that is not tiered. Turning tiering off takes one of these keys.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/topic_names.h"
 #include "tiered/object_layout.h"
 
 namespace moldau::tiered {
@@ -62,8 +63,8 @@ std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const Topi
                   {}};
   if (const ConfigValues* configs = image.configs(ConfigType::kTopic, topic.name))
     configs->for_each([&](const std::string& key, const std::string& value) {
-      if (!key.ends_with(".throttled.replicas"))
-        note.configs[key] = value;  // these name this cluster's brokers
+      const bool is_about_this_cluster = key.ends_with(".throttled.replicas") || key.starts_with(kMirrorKey);
+      if (!is_about_this_cluster) note.configs[key] = value;
     });
   return note;
 }

@@ -1,0 +1,13 @@
+// The topic configurations that follow the source. Those about replication, flushing and tiering stay local.
+#pragma once
+#include <vector>
+
+#include "config/properties.h"
+
+namespace moldau::mirror {
+
+std::vector<std::string_view> source_config_keys();  // to ask the source for
+// The local values for the source's effective ones.
+config::Properties copied_configs(config::Properties of_source);
+
+}  // namespace moldau::mirror

@@ -1,0 +1,35 @@
+// Progress: what the leader of a mirrored partition knows about it.
+#pragma once
+#include <map>
+
+#include "mirror/topic_mark.h"
+
+namespace moldau::mirror {
+
+struct Progress {
+  LeaderEpoch leader_epoch;
+  int64_t generation = 0;
+  Instant began{};
+  // ---- for the controller
+  std::string failure{};
+  std::optional<Seal> seal{};
+  std::optional<Synced> synced{};  // set when the stored time should be replaced
+  // ---- for operators
+  Offset high_watermark{-1};
+  std::optional<int64_t> lag{};  // at the last contact
+  std::optional<Instant> contact{};
+  bool is_confirmed = false;  // the source continues this log
+  bool is_unchecked = false;
+  int64_t gain_per_second = 0;  // by which the lag shrinks
+  int64_t skipped = 0;
+  std::string problem{};
+
+  Duration silence(Instant now) const { return now - contact.value_or(began); }
+  bool is_connected(Instant now) const {
+    return is_confirmed && contact && silence(now) < std::chrono::seconds(15);
+  }
+};
+
+using ProgressMap = std::map<TopicPartition, Progress>;
+
+}  // namespace moldau::mirror
