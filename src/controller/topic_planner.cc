@@ -29,8 +29,8 @@ constexpr int64_t kMaxPartitionsPerRequest = 10'000;
 class Creation {
  public:
   Creation(const ControllerView& view, const CreateTopicsRequest& request, const TopicAccess& access,
-           RandomStream& random)
-      : view_(view), request_(request), access_(access), random_(random) {}
+           RandomStream& random, LeaderEpoch first_epoch)
+      : view_(view), request_(request), access_(access), random_(random), first_epoch_(first_epoch) {}
 
   Result<Plan<CreateTopicsResponse>> plan() {
     sort_out();
@@ -141,9 +141,8 @@ class Creation {
       return too_many_records();
     TRY(access_.charge(partitions.size()));
     const Uuid id = is_restore(topic) ? topic.restore.topic_id : new_topic_id();
-    if (is_restore(topic))
-      for (PartitionRegistration& partition : partitions)
-        partition.leader_epoch = LeaderEpoch(topic.restore.leader_epoch);
+    for (PartitionRegistration& partition : partitions)
+      partition.leader_epoch = is_restore(topic) ? LeaderEpoch(topic.restore.leader_epoch) : first_epoch_;
     add_records(topic.name, id, configs, partitions);
     if (is_restore(topic)) begin_restore(topic);
     add_result(topic.name, id, configs, partitions);
@@ -267,6 +266,7 @@ class Creation {
   const CreateTopicsRequest& request_;
   const TopicAccess& access_;
   RandomStream& random_;
+  const LeaderEpoch first_epoch_;
   std::set<std::string_view> duplicates_;
   std::map<std::string_view, Error> refused_;
   Plan<CreateTopicsResponse> plan_;
@@ -276,8 +276,9 @@ class Creation {
 
 Result<Plan<CreateTopicsResponse>> plan_create_topics(const ControllerView& view,
                                                       const CreateTopicsRequest& request,
-                                                      const TopicAccess& access, RandomStream& random) {
-  return Creation(view, request, access, random).plan();
+                                                      const TopicAccess& access, RandomStream& random,
+                                                      LeaderEpoch first_epoch) {
+  return Creation(view, request, access, random, first_epoch).plan();
 }
 
 }  // namespace moldau

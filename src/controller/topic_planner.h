@@ -19,6 +19,7 @@ namespace moldau {
 Result<Plan<protocol::CreateTopicsResponse>> plan_create_topics(const ControllerView& view,
                                                                 const protocol::CreateTopicsRequest& request,
                                                                 const TopicAccess& access,
-                                                                RandomStream& random);
+                                                                RandomStream& random,
+                                                                LeaderEpoch first_epoch = LeaderEpoch(0));
 
 }  // namespace moldau

@@ -12,6 +12,7 @@
 #include "controller/configs/quorum_opt_in.h"
 #include "controller/configs/topic_configs.h"
 #include "metadata/quorum_acks.h"
+#include "metadata/topic_names.h"
 #include "protocol/metadata/config_record.h"
 
 namespace moldau {
@@ -105,7 +106,7 @@ class Resource {
   void delete_all_but(const std::set<std::string_view>& kept) {
     if (!now_) return;
     now_->for_each([&](const std::string& key, const std::string&) {
-      if (kept.contains(key)) return;
+      if (kept.contains(key) || key.starts_with(kMirrorKey)) return;
       after_.erase(key);
       changes_.emplace_back(key, std::nullopt);
     });
@@ -115,6 +116,9 @@ class Resource {
     const bool elr = view_.image.feature_level(kEligibleLeaderReplicasFeature) > 0;
     if (elr) TRY(check_min_isr());
     TRY(check_sizes());
+    for (const auto& [key, value] : changes_)
+      if (which_.type == ConfigType::kTopic && key.starts_with(kMirrorKey))
+        return invalid_config("Only `moldau mirror` changes " + key + ".");
     TRY(validate_configs(view_, which_, after_));
     TRY(check_quorum_acks());
     TRY(check_cluster_keys());

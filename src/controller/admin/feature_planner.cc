@@ -5,6 +5,7 @@
 
 #include "controller/admin/elr_clearing.h"
 #include "controller/configs/eligible_leader_configs.h"
+#include "controller/mirroring/mirror_commands.h"
 #include "controller/tiering/tiered_configs.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/cluster_id_record.h"
@@ -269,6 +270,11 @@ Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& 
   for (const auto& update : updates) {
     if (const Status checked = check_update(view, update, then); !checked)
       return refused_update({checked.error().code, sentence(update, checked.error().message)});
+    if (update.feature == kMirrorFeature && update.max_version_level == 0) {
+      if (const Status disabled = mirror::plan_disabling(view, levels); !disabled)
+        return refused_update({disabled.error().code, sentence(update, disabled.error().message)});
+      plan.atomic = levels.size() < kMaxRecordsPerPlan / 2;
+    }
     if (update.feature == kKraftFeature)
       levels.add(protocol::NoOpRecord{}, 0);  // like Kafka's: one to wait for
     else

@@ -5,6 +5,7 @@
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
 #include "metadata/topic_names.h"
+#include "mirror/topic_mark.h"
 
 namespace moldau {
 namespace {
@@ -81,6 +82,11 @@ Result<Plan<CreatePartitionsResponse>> plan_create_partitions(const ControllerVi
       seen = 0;
     }
     if (seen == 0) continue;
+    if (const auto mark = mirror::TopicMark::read(view.image, topic.name);
+        mark && mark->state != mirror::State::kStopped && TopicAccess::allows(access.alter, topic.name)) {
+      answer(plan, topic.name, std::unexpected(mirror::read_only_error(topic.name, *mark)));
+      continue;
+    }
     const Status created = create(view, topic, access, random, plan.records, replicas);
     if (!created && created.error().code == ErrorCode::kPolicyViolation)
       return std::unexpected(created.error());

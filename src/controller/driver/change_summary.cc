@@ -10,6 +10,7 @@
 #include "config/keys.h"
 #include "config/resolution.h"
 #include "metadata/security/acl_filter.h"
+#include "metadata/topic_names.h"
 #include "protocol/metadata_record.h"
 #include "security/sasl/scram_keys.h"
 
@@ -62,7 +63,8 @@ std::string setting_text(ConfigType type, const protocol::ConfigRecord& record) 
   const config::Key* key = find_config_key(type, record.name);
   const std::string name = key && key->name == record.name ? std::string(record.name) : quote(record.name);
   if (!record.value) return name + " deleted";
-  const bool sensitive = !key || key->type == config::Type::kPassword;  // L2
+  const bool is_mirror_state = type == ConfigType::kTopic && record.name.starts_with(kMirrorKey);
+  const bool sensitive = key ? key->type == config::Type::kPassword : !is_mirror_state;  // L2
   return name + "=" + (sensitive ? "[hidden]" : quote(*record.value));
 }
 

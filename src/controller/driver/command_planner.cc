@@ -16,6 +16,8 @@
 #include "controller/election/unfit_moves.h"
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
+#include "controller/mirroring/mirror_commands.h"
+#include "controller/mirroring/mirror_reports.h"
 #include "controller/producer_id_planner.h"
 #include "controller/reassignment_planner.h"
 #include "controller/topic_planner.h"
@@ -206,6 +208,13 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
     case ApiKey::kUpdateFeatures:
       return plan_as<protocol::UpdateFeaturesRequest>(
           command, [&](const auto& request) { return plan_features_in_term(term, raft, request, version); });
+    case ApiKey::kAlterMirror:
+      return plan_as<protocol::AlterMirrorRequest>(
+          command, [&](const auto& request) { return mirror::plan_command(view, request); });
+    case ApiKey::kReportMirror:
+      return plan_as<protocol::ReportMirrorRequest>(command, [&](const auto& request) {
+        return mirror::plan_report(view_with_voters(term, raft), request, term.random(), term.wall_ms());
+      });
     default:
       return {{},
               fail(ErrorCode::kInvalidRequest,

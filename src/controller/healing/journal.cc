@@ -8,7 +8,6 @@
 
 #include "config/auto_heal.h"
 #include "config/value.h"
-#include "protocol/metadata/config_record.h"
 
 namespace moldau::healing {
 namespace {
@@ -140,15 +139,6 @@ void Journal::write_changes(const ClusterImage& image, RecordBuffer& records) co
     });
   }
   for (const auto& [key, value] : entries) add_config_record(records, resource, key, value);
-}
-
-void add_config_record(RecordBuffer& records, ConfigResourceView resource, std::string_view key,
-                       std::optional<std::string_view> value) {
-  records.add(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(resource.type),
-                                     .resource_name = resource.name,
-                                     .name = key,
-                                     .value = value},
-              0);
 }
 
 }  // namespace moldau::healing

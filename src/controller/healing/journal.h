@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/configs/config_records.h"
 #include "controller/partition/partition_change.h"
 #include "metadata/cluster_image.h"
 #include "metadata/record_buffer.h"
@@ -47,9 +48,5 @@ struct Journal {
   std::map<int32_t, int64_t> lost;               // brokers, with their epochs
   std::map<ThrottleKey, std::string> throttles;  // the rates and list entries that healing has set
 };
-
-// Without a value, the record deletes the key.
-void add_config_record(RecordBuffer& records, ConfigResourceView resource, std::string_view key,
-                       std::optional<std::string_view> value);
 
 }  // namespace moldau::healing

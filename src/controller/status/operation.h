@@ -7,6 +7,7 @@
 #include "protocol/messages/allocate_producer_ids.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_mirror.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
@@ -24,6 +25,7 @@
 #include "protocol/messages/expire_delegation_token.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/renew_delegation_token.h"
+#include "protocol/messages/report_mirror.h"
 #include "protocol/messages/unregister_broker.h"
 #include "protocol/messages/unregister_controller.h"
 #include "protocol/messages/update_features.h"
@@ -113,6 +115,12 @@ inline Cause cause_of(const protocol::IncrementalAlterConfigsRequest&) {
 }
 inline Cause cause_of(const protocol::AlterConfigsRequest&) {
   return {Operation::kConfiguration};
+}
+inline Cause cause_of(const protocol::AlterMirrorRequest&) {
+  return {Operation::kConfiguration};
+}
+inline Cause cause_of(const protocol::ReportMirrorRequest& r) {
+  return {r.topics.empty() ? Operation::kConfiguration : Operation::kTopicCreation};
 }
 inline Cause cause_of(const protocol::ElectLeadersRequest&) {
   return {Operation::kElection};

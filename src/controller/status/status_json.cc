@@ -4,6 +4,7 @@
 
 #include "controller/partition/replica_states.h"
 #include "controller/status/controller_status.h"
+#include "controller/status/mirror_operations.h"
 #include "protocol/json.h"
 #include "protocol/metadata_record.h"
 
@@ -309,6 +310,7 @@ std::string status_json(const ControllerStatus& status, const ClusterImage& imag
                    {"moves", healer.moves.size()},  {"completed", healer.completed},
                    {"cancelled", healer.cancelled}, {"lost_replicas", healer.lost_replicas}};
   out["operations"] = Operations(status, image).list();
+  add_mirror_operations(image, out["operations"].as_array());
   out["refused_transitions"] = json::Object{{"count", status.term.illegal_transitions},
                                             {"last", json::array_of(status.term.last_refused)}};
   json::Array crashes;
