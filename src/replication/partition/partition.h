@@ -24,6 +24,7 @@
 #include "replication/replica/append_verifier.h"
 #include "replication/replica/partition_damage.h"
 #include "replication/replica/partition_follower.h"
+#include "replication/replica/partition_mirror.h"
 #include "replication/replica/partition_reader.h"
 #include "replication/replica/partition_tier.h"
 #include "replication/replica/remote_continuation.h"
@@ -47,6 +48,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionMaintenance& maintenance() { return maintenance_; }
   PartitionDamage& damage() { return damage_; }
   PartitionTier& tier() { return tier_; }
+  PartitionMirror& mirror() { return mirror_; }
   RemoteContinuation& continuation() { return continuation_; }
 
   const PartitionHost& host() const { return *host_; }
@@ -107,6 +109,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionFollower follower_{owner_, role_, maintenance_, checkpoint_};
   PartitionDamage damage_{owner_, role_, maintenance_, checkpoint_, follower_};
   PartitionTier tier_{owner_, role_, checkpoint_};
+  PartitionMirror mirror_{owner_, role_, checkpoint_};
   RemoteContinuation continuation_{owner_, role_, follower_};
 };
 

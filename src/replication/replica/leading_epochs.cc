@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "mirror/topic_mark.h"
+
 namespace moldau {
 
 bool assign_leading_epochs(PartitionLog& owner, LeadingEpochs which) {
@@ -21,14 +23,16 @@ bool assign_leading_epochs(PartitionLog& owner, LeadingEpochs which) {
       owner.host().remote_logs->has_segments(owner.identity().id, at) != true)
     return false;
 
+  const auto& mark = owner.options().mirror;
+  const LeaderEpoch lowest = mark && mark->base_epoch <= first.epoch ? mark->base_epoch : LeaderEpoch(0);
   LeaderEpochs leading;
-  for (LeaderEpoch epoch(0); epoch <= first.epoch && at < end; ++epoch.value) {
+  for (LeaderEpoch epoch = lowest; epoch <= first.epoch && at < end; ++epoch.value) {
     const auto covered = owner.host().remote_logs->covered_end(owner.identity().id, {{at, epoch}}, at);
     if (!covered) return false;
     if (*covered > at) leading.assign(epoch, std::exchange(at, *covered));
   }
   if (at < end && which == LeadingEpochs::kOnlyUploaded) return false;
-  if (leading.empty()) leading.assign(LeaderEpoch(0), at);
+  if (leading.empty()) leading.assign(lowest, at);
   log.prepend_epochs(std::move(leading));
   owner.flush();
   owner.note_tier_event();

@@ -9,6 +9,7 @@
 
 #include "base/simulation_hooks.h"
 #include "record/control_record.h"
+#include "replication/replica/mirror_rules.h"
 
 namespace moldau {
 namespace {
@@ -135,6 +136,12 @@ std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const Appen
   if (const ErrorCode error = role_.check_leader(kNoLeaderEpoch); error != ErrorCode::kNone)
     return ports::AppendOutcome{.error = error, .leader = role_.known_leader()};
   if (role_.is_cut_off()) return ports::AppendOutcome{.error = ErrorCode::kNotLeaderOrFollower};
+  if (owner_.options().mirror) {
+    if (call.origin != AppendOrigin::kClient && !owner_.has_log())
+      return ports::AppendOutcome{.error = ErrorCode::kNotLeaderOrFollower};
+    if (auto refusal = mirror_refusal(owner_); refusal && call.origin == AppendOrigin::kClient)
+      return ports::AppendOutcome{.error = refusal->code, .message = std::move(refusal->message)};
+  }
   if (call.acks == -1 && !call.policy.admits(*role_.leader())) {
     const int32_t quorum = std::max<int32_t>(owner_.options().quorum_required_acks, call.policy.copies);
     const bool by_quorum = quorum > owner_.options().min_insync_replicas;
@@ -358,6 +365,8 @@ std::optional<ports::AppendOutcome> PartitionAppender::append_marker(const Trans
                         .origin = AppendOrigin::kCoordinator,
                         .transaction_version = marker.transaction_version};
   if (auto refusal = refuse_append(call)) return refusal;
+  // The transaction has no records here, and its marker would take an offset of the source.
+  if (is_unsealed_copy(owner_)) return ports::AppendOutcome{};
   // A marker is neither compressed nor subject to the topic's limits.
   ProduceVerdict verdict = ValidBatch{
       .size = batch.size(), .timestamp_type = owner_.options().rules.timestamp_type, .max_timestamp = now_ms};

@@ -9,6 +9,10 @@
 
 namespace moldau {
 
+namespace mirror {
+struct TopicMark;
+}
+
 // What a topic's configuration means for its partitions.
 struct TopicOptions {
   LogOptions log;
@@ -17,6 +21,7 @@ struct TopicOptions {
   int32_t quorum_required_acks = 0;  // 0: off
   bool quorum_acks_opt_in = false;
   bool unclean_leader_election = false;
+  std::shared_ptr<const mirror::TopicMark> mirror = nullptr;  // null: no mirror has made the topic
 };
 
 class PartitionLog : public LogOwner {

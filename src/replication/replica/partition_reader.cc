@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "replication/replica/mirror_rules.h"
 #include "replication/replica/partition_tier.h"
 
 namespace moldau {
@@ -64,6 +65,8 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
   }
   if (request.replica && role_.leader() && !role_.accepts_records())  // no progress counts in a doubted epoch
     return {.outcome = {.error = ErrorCode::kNotLeaderOrFollower}};
+  if (!request.replica && part.offset > log().log_end() && is_unsealed_copy(owner_))
+    return {.outcome = {.error = ErrorCode::kOffsetNotAvailable}};
   if (diverges(part, outcome)) {
     if (request.replica) role_.on_diverging_fetch(request, part);
     if (request.replica && !role_.accepts_records()) outcome = {.error = ErrorCode::kNotLeaderOrFollower};
@@ -147,6 +150,10 @@ bool PartitionReader::is_settled(const ports::FetchRequest& request, const ports
 // True if the answer is there: where the logs part, or that nobody knows.
 bool PartitionReader::diverges(const ports::FetchPart& part, ports::FetchOutcome& outcome) const {
   if (part.last_fetched_epoch == kNoLeaderEpoch) return false;
+  if (const auto copied = end_of_source_epoch(owner_, part.last_fetched_epoch)) {
+    if (part.offset > *copied) outcome.diverging = std::pair(part.last_fetched_epoch, *copied);
+    return part.offset > *copied;
+  }
   if (is_planted(PlantedBug::kDivergenceSkipsEpoch) &&
       part.last_fetched_epoch.value < role_.epoch().value - 1)
     return false;
@@ -296,6 +303,8 @@ ports::EpochAnswer PartitionReader::end_offset_for_epoch(const ports::EpochQuery
   answer.error =
       owner_.repairing() ? ErrorCode::kNotLeaderOrFollower : role_.check_leader(query.current_leader_epoch);
   if (answer.error != ErrorCode::kNone) return answer;
+  if (const auto copied = end_of_source_epoch(owner_, query.epoch))
+    return {ErrorCode::kNone, query.epoch, *copied};
   if (const auto end = log().end_offset_for_epoch(query.epoch)) {
     if (may_hide_epoch(log(), query.epoch, *end)) return {.error = ErrorCode::kKafkaStorageError};
     answer.epoch = end->epoch;
@@ -308,6 +317,7 @@ ports::ProducersAnswer PartitionReader::describe_producers() const {
   ports::ProducersAnswer answer;
   if (!owner_.has_log() || owner_.retiring()) return {ErrorCode::kNotLeaderOrFollower, {}};
   for (const auto& [id, entry] : log().producers().entries()) {
+    if (id == kSealProducer) continue;
     const ProducerBatch* last = entry.last_batch();
     answer.producers.push_back({id, entry.epoch, entry.last_sequence(),
                                 last ? last->timestamp : entry.last_seen_ms, entry.coordinator_epoch,

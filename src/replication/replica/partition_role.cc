@@ -7,6 +7,7 @@
 
 #include "base/planted_bug.h"
 #include "replication/follower.h"
+#include "replication/replica/mirror_rules.h"
 
 namespace moldau {
 namespace {
@@ -262,6 +263,7 @@ std::optional<ports::DeleteAnswer> PartitionRole::delete_records(
   ports::DeleteAnswer answer;
   answer.error = owner_.repairing() ? ErrorCode::kNotLeaderOrFollower : check_leader(kNoLeaderEpoch);
   if (answer.error != ErrorCode::kNone) return answer;
+  if (const auto refusal = mirror_refusal(owner_)) return ports::DeleteAnswer{.error = refusal->code};
   if (!owner_.options().log.cleanup_delete && owner_.options().log.cleanup_compact)
     return ports::DeleteAnswer{.error = ErrorCode::kPolicyViolation};
   const Offset end = leader_->high_watermark();

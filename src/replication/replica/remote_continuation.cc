@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "record/control_record.h"
+#include "replication/replica/mirror_rules.h"
 
 namespace moldau {
 
@@ -53,6 +54,7 @@ void RemoteContinuation::on_found(LeaderEpoch epoch, const Found& found) {
 
 // Only stable offsets are uploaded. A transaction that is still open there has lost its marker, and no coordinator will send another.
 void RemoteContinuation::abort_decided(LeaderEpoch epoch, OffsetAndEpoch last) {
+  if (is_unsealed_copy(owner_)) return finish(epoch, true);  // the source still has the marker
   const Log& log = owner_.log();
   if (log.log_end() <= last.offset || log.leader_epochs().epoch_for_offset(last.offset) != last.epoch ||
       log.damage().doubt())

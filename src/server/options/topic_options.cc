@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/simulation_hooks.h"
 #include "config/cleanup_pause.h"
 #include "config/resolution.h"
 #include "config/tier/tier_options.h"
@@ -11,6 +12,7 @@
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
 #include "metadata/topic_traits.h"
+#include "mirror/topic_mark.h"
 #include "ports/configs.h"
 
 namespace moldau::server {
@@ -96,6 +98,17 @@ ProduceRules produce_rules(const TopicValues& values, bool compacted) {
   return rules;
 }
 
+// The source's log start offset takes the place of retention. The limits still apply to the local copies of tiered segments.
+void follow_source_cleanup(LogOptions& log) {
+  constexpr int64_t kSameAsTotal = -2;
+  if (log.local_retention_ms == kSameAsTotal) log.local_retention_ms = log.retention_ms;
+  if (log.local_retention_bytes == kSameAsTotal) log.local_retention_bytes = log.retention_bytes;
+  log.retention_ms = log.retention_bytes = -1;
+  // The source may just have turned compaction off.
+  log.min_compaction_lag_ms =
+      std::max<int64_t>(log.min_compaction_lag_ms, internal_limit("mirror: compaction lag", 60'000));
+}
+
 }  // namespace
 
 TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image, std::string_view topic) {
@@ -109,6 +122,10 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
     out.log.cleanup_delete = true;
     out.log.cleanup_compact = false;
   }
+  if (auto mark = mirror::TopicMark::read(image, topic)) {
+    if (mark->state != mirror::State::kStopped) follow_source_cleanup(out.log);
+    out.mirror = std::make_shared<const mirror::TopicMark>(*std::move(mark));
+  }
   if (traits.always_synced) out.log.flush_messages = 1;
   out.log.cleanup_paused = config::is_cleanup_paused(broker) && !is_internal_topic(topic);
   out.log.tiering =
@@ -116,7 +133,8 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
                                .copy_disabled = values.flag("remote.log.copy.disable"),
                                .possible = !traits.is_system && config::is_tiering_enabled(options.given),
                                .turned_off = may_have_been_tiered(image, topic),
-                               .recovered = may_have_lost_tiering(image, topic)});
+                               .recovered = may_have_lost_tiering(
+                                   image, topic, out.mirror ? out.mirror->base_epoch : LeaderEpoch(0))});
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
   out.quorum_required_acks = quorum_required_acks(image, topic);
