@@ -4,6 +4,7 @@
 // is one for the whole request: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, or why the records
 // could not be stored. JoinGroup and SyncGroup may be answered minutes later.
 #pragma once
+#include <map>
 #include <optional>
 
 #include "base/transaction.h"
@@ -43,6 +44,8 @@ struct GroupCommand {
   std::optional<TransactionalWriter> writer;
   // For a StreamsGroupHeartbeat. Before a successful response, it receives the internal topics that the caller should create.
   std::shared_ptr<Kept<protocol::CreateTopicsRequest>> missing_topics = nullptr;
+  // Makes an OffsetCommit a mirror's copy of the source's offsets. It has the high watermark of each partition in the request.
+  std::shared_ptr<const std::map<TopicPartition, Offset>> copied_ends = nullptr;
 };
 
 class GroupsPort {

@@ -207,9 +207,12 @@ void GroupCoordinator::serve(const protocol::ShareGroupHeartbeatRequest& request
 }
 
 void GroupCoordinator::serve(const protocol::OffsetCommitRequest& request, Command command) {
-  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
-    return groups.shard().commit(request, client, now, groups.deleted_topics());
-  });
+  auto ends = std::move(command.copied_ends);
+  operate(request.group_id, std::move(command),
+          [&, ends = std::move(ends)](HostedGroups& groups, const auto& client, Moment now) {
+            if (ends) return groups.shard().offset_manager().copy(request, *ends, now.wall_ms);
+            return groups.shard().commit(request, client, now, groups.deleted_topics());
+          });
 }
 
 void GroupCoordinator::serve(const protocol::OffsetDeleteRequest& request, Command command) {

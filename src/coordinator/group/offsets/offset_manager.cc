@@ -92,6 +92,42 @@ Outcome<protocol::OffsetCommitResponse> OffsetManager::commit(const protocol::Of
   return out;
 }
 
+Outcome<protocol::OffsetCommitResponse> OffsetManager::copy(const protocol::OffsetCommitRequest& request,
+                                                            const std::map<TopicPartition, Offset>& ends,
+                                                            WallMs now_ms) const {
+  const bool is_idle =
+      permit_commit(request.group_id, {"", std::nullopt, -1, kFirstCommitWithGroupIdNotFound, false})
+          .has_value();
+  Outcome<protocol::OffsetCommitResponse> out;
+  out.effects.atomic = false;
+  out.effects.replay = true;
+  for (const auto& topic : request.topics) {
+    for (const auto& p : topic.partitions) {
+      const CommittedOffset* known = offsets_.find(request.group_id, topic.name, p.partition_index);
+      if (known && of_another_topic(*known, topic.topic_id)) known = nullptr;
+      if (!is_idle || (known && !known->copied) ||
+          offsets_.is_pending(request.group_id, topic.name, p.partition_index)) {
+        out.response.topics.push_back(
+            {topic.name,
+             topic.topic_id,
+             {{p.partition_index, static_cast<int16_t>(ErrorCode::kNonEmptyGroup)}}});
+        continue;
+      }
+      // A new leader's high watermark may be lower than one that was used before.
+      const int64_t end = std::max(ends.at({topic.topic_id, PartitionId(p.partition_index)}).value,
+                                   known ? known->offset : 0);
+      const protocol::OffsetCommitValue value{.offset = std::min(p.committed_offset, end),
+                                              .metadata = p.committed_metadata.value_or(""),
+                                              .commit_timestamp = now_ms,
+                                              .topic_id = topic.topic_id,
+                                              .copied = true};
+      if (!known || known->offset != value.offset || known->metadata != value.metadata)
+        out.effects.records.push_back(offset_record(request.group_id, topic.name, p.partition_index, value));
+    }
+  }
+  return out;
+}
+
 // ---- fetching
 
 protocol::OffsetFetchResponse::OffsetFetchResponseGroup OffsetManager::fetch(
@@ -238,7 +274,8 @@ bool OffsetManager::expire_group_offsets(const Group& group, WallMs now, std::ve
       const WallMs since = std::max(unused_since, offset.committed_ms);
       const bool expired = offset.expires_ms != -1 ? now >= offset.expires_ms
                                                    : ms_between(since, now) >= options_.retention_ms;
-      if (expired && !offsets_.is_pending(group.id(), topic, partition))
+      // The age of a copied offset says nothing about the members that the group has in the source.
+      if (expired && !offset.copied && !offsets_.is_pending(group.id(), topic, partition))
         records.push_back(offset_tombstone(group.id(), topic, partition));
       else
         all = false;

@@ -29,6 +29,11 @@ class OffsetManager {
   Outcome<protocol::OffsetCommitResponse> commit(const protocol::OffsetCommitRequest& request,
                                                  const Result<CommitPermit>& permit, int16_t version,
                                                  Moment now, const std::vector<Uuid>& deleted_topics) const;
+  // Stores the offsets of a mirror's source, each at most at its entry in `ends`. The response lists only the partitions that keep
+  // another offset, because the group has members or commits of its own.
+  Outcome<protocol::OffsetCommitResponse> copy(const protocol::OffsetCommitRequest& request,
+                                               const std::map<TopicPartition, Offset>& ends,
+                                               WallMs now_ms) const;
   // Topics with names, and ids where the client gave them. The result points into the request and `arena`.
   protocol::OffsetFetchResponse::OffsetFetchResponseGroup fetch(
       const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable,

@@ -60,6 +60,7 @@ void OffsetStore::put(const protocol::OffsetCommitKey& key, const protocol::Offs
   CommittedOffset offset;
   offset.offset = value.offset;
   offset.leader_epoch = value.leader_epoch;
+  offset.copied = value.copied;
   offset.metadata = value.metadata;
   offset.committed_ms = value.commit_timestamp;
   offset.expires_ms = value.expire_timestamp;

@@ -20,6 +20,7 @@ namespace moldau {
 struct CommittedOffset {
   int64_t offset = -1;
   int32_t leader_epoch = -1;
+  bool copied = false;  // from the source of a mirror
   std::string metadata;
   WallMs committed_ms = -1;
   WallMs expires_ms = -1;  // -1: when the retention says so
