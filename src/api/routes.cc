@@ -6,6 +6,7 @@
 #include "api/admin/delete_records.h"
 #include "api/admin/describe_configs.h"
 #include "api/admin/describe_log_dirs.h"
+#include "api/admin/describe_mirror.h"
 #include "api/admin/describe_producers.h"
 #include "api/admin/list_config_resources.h"
 #include "api/admin/reassignments.h"
@@ -135,6 +136,8 @@ constexpr auto broker_routes() {
       {ApiKey::kDeleteShareGroupOffsets, handle_delete_share_group_offsets, kInHandler},
       {ApiKey::kStreamsGroupTopologyDescriptionUpdate, handle_streams_description_update, kInHandler},
       {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
+      {ApiKey::kAlterMirror, handle_controller_command, kAltersCluster},
+      {ApiKey::kDescribeMirror, handle_describe_mirror, kInHandler},
   });
 }
 
@@ -183,6 +186,8 @@ constexpr auto controller_routes() {
       {ApiKey::kRemoveRaftVoter, handle_controller_command, kAltersCluster},
       {ApiKey::kUpdateRaftVoter, handle_update_raft_voter, kBetweenNodes},
       {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
+      {ApiKey::kAlterMirror, handle_controller_command, kAltersCluster},
+      {ApiKey::kReportMirror, handle_controller_command, kBetweenNodes},
   });
 }
 

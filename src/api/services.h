@@ -33,6 +33,10 @@ namespace moldau::telemetry {
 class Collector;
 }
 
+namespace moldau::ports {
+class MirrorsPort;
+}
+
 namespace moldau::api {
 
 class Authorization;
@@ -105,6 +109,7 @@ struct Services {
   std::shared_ptr<ShareDelivery> share_delivery = nullptr;  // null: this node is no broker
   const std::atomic<bool>* is_cut_off = nullptr;  // its metadata may name the wrong leaders; null: never
   audit::AuditLog* audit = nullptr;               // null: moldau.audit.log is none
+  ports::MirrorsPort* mirrors = nullptr;          // null: this node is no broker
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.
   ports::ControllerPort& controller_for(protocol::ListenerKind kind) {

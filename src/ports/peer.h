@@ -54,6 +54,8 @@ struct PeerOptions {
   Duration reconnect_backoff_max = std::chrono::seconds(1);
   Duration setup_timeout = std::chrono::seconds(10);  // of an attempt to connect and to learn what is served
   int32_t longest_answer = 256 << 20;  // bytes of a frame; a peer that announces more is cut off
+  std::shared_ptr<const void> transport_owner =
+      nullptr;  // held by attempts to connect, which may outlast the Peer
 };
 
 class PeersPort {

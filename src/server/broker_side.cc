@@ -74,6 +74,21 @@ bool ends_a_leadership(const ImageChange& change, BrokerId self) {
   return false;
 }
 
+mirror::BrokerParts mirror_parts(const BrokerSide::Parts& parts, ports::GroupsPort& groups) {
+  io::Lane& home = parts.runtime.control_lane();
+  const NodeOptions& options = parts.options;
+  return {options.node_id,
+          {parts.runtime, options.text("moldau.mirror.sources.dir"), options.version},
+          {home, parts.peers, [&] { return &parts.follower.images().current(home); },
+           options.inter_broker_listener_name, fmt::format("broker-{}-mirror", options.node_id.value)},
+          parts.controller,
+          groups,
+          [&](io::Task done) {
+            api::create_missing_topics(parts.controller, parts.runtime.logger(), auto_create_options(options),
+                                       {.lane = &home}, {kConsumerOffsetsTopic}, std::move(done));
+          }};
+}
+
 }  // namespace
 
 BrokerSide::BrokerSide(Parts parts, Events events)
@@ -88,6 +103,7 @@ BrokerSide::BrokerSide(Parts parts, Events events)
       producer_ids_(runtime_, parts_.controller, parts_.follower.images(), options_.node_id),
       incarnation_(parts_.storage.incarnation) {
   build_partitions();
+  mirrors_ = std::make_unique<mirror::Mirrors>(mirror_parts(parts_, *groups_), *partitions_);
   build_upkeep();
   build_lifecycle();
 }
@@ -455,6 +471,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     report_directories(*change.image, *change.delta);
     if (ready_ && assignment_->roles().log_ends().has_unsent()) lifecycle_->heartbeat_soon();
     drain_->on_image(*change.image);
+    mirrors_->apply(*change.image, *change.delta);
     share_coordinator_->apply(change);
     share_state_->apply(change);
     transactions_->apply(change);
@@ -514,6 +531,7 @@ void BrokerSide::begin_shutdown() {
 
 void BrokerSide::stop_upkeep() {
   links_.close();
+  mirrors_->close();
   checkpoints_->stop();
   retention_->stop();
   cleaner_->stop();

@@ -33,6 +33,7 @@
 #include "replication/repair/driver/repairs.h"
 #include "replication/synced/synced_topics.h"
 #include "server/disks/broker_disks.h"
+#include "server/mirror/mirrors.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
 #include "server/tier/tier_side.h"
@@ -76,6 +77,7 @@ class BrokerSide final : public ImageSubscriber {
   delivery::Shares& shares() { return *shares_; }
   const share::DeadLetterSender& dead_letters() const { return *dead_letters_; }
   TierSide* tier() { return tier_.get(); }  // null: tiered storage is off
+  mirror::Mirrors& mirrors() { return *mirrors_; }
   GroupLag& group_lag() { return *group_lag_; }
   LagRecorder& lag_recorder() { return *lag_recorder_; }
   Partitions& partitions() { return *partitions_; }
@@ -139,6 +141,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<share::DeadLetterSender> dead_letters_;
   std::unique_ptr<delivery::Shares> shares_;
   std::unique_ptr<GroupCoordinator> groups_;
+  std::unique_ptr<mirror::Mirrors> mirrors_;
   std::unique_ptr<GroupLag> group_lag_;
   std::unique_ptr<LagRecorder> lag_recorder_;
   std::unique_ptr<TransactionCoordinator> transactions_;

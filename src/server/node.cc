@@ -415,6 +415,8 @@ void Node::Core::serve_controllers() {
     services_->is_cut_off = &broker_->is_cut_off();
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
     storage_service_->report_queues([this] { return broker_->shares().stalled_queues(); });
+    services_->mirrors = &broker_->mirrors();
+    storage_service_->report_mirrors([this] { return broker_->mirrors().problems(); });
     storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });
   }
   if (TierSide* tier = broker_ ? broker_->tier() : nullptr)
@@ -474,6 +476,7 @@ void Node::Core::add_metrics() {
   metrics::add_replica_metrics(metrics_, replicas);
   metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
   if (broker_) broker_->directories().journals().add_metrics(metrics_);
+  if (broker_) broker_->mirrors().add_metrics(metrics_);
   if (broker_) broker_->shares().add_metrics(metrics_);
   if (broker_) services_->share_delivery->add_metrics(metrics_);
   if (broker_) broker_->dead_letters().add_metrics(metrics_);

@@ -86,6 +86,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("scrubbed_ms", report.scrubbed_ms);
   member("full_disks", report.full_disks);
   member("stuck_dead_letters", report.stuck_dead_letters);
+  member("stalled_mirrors", report.stalled_mirrors);
   member("stalled_queues", report.stalled_queues);
   member("stuck_replicas", report.stuck_replicas);
   member("cleanup_paused", report.cleanup_paused);

@@ -93,6 +93,7 @@ struct StorageReport {
   std::string stall = {};                          // a message, if a disk does not respond
   std::vector<ReportedDegradation> degraded = {};  // only from the active controller
   std::vector<std::string> stalled_queues = {};    // messages
+  std::vector<std::string> stalled_mirrors = {};   // messages
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

@@ -207,6 +207,9 @@ Verdict judge_health(const ClusterState& state) {
     for (const std::string& message : report.stuck_dead_letters)
       verdict.reasons.push_back({"stuck_dead_letters", fmt::format("broker {}: {}", node, message)});
   for (const auto& [node, report] : state.storage)
+    for (const std::string& message : report.stalled_mirrors)
+      verdict.reasons.push_back({"stalled_mirror", fmt::format("broker {}: {}", node, message)});
+  for (const auto& [node, report] : state.storage)
     for (const std::string& message : report.stalled_queues)
       verdict.reasons.push_back({"stalled_queue", fmt::format("broker {}: {}", node, message)});
   for (const auto& [node, report] : state.storage)

@@ -46,6 +46,7 @@ constexpr auto change_rules() {
       {kAlterShareGroupOffsets, "group"},
       {kDeleteShareGroupOffsets, "group"},
       {kUnregisterController, "controller"},
+      {kAlterMirror, "mirror"},
   });
 }
 

@@ -34,7 +34,8 @@ TEST_F(ApiVersionsTest, TellsWhatIsServedHereInEveryVersion) {
   for (int16_t version = 0; version <= 5; ++version) {
     const auto response = bench.ask(from(), version);
     EXPECT_EQ(response.error_code, 0);
-    ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kBroker).size() - 2);  // no telemetry
+    ASSERT_EQ(response.api_keys.size(),
+              routes(protocol::ListenerKind::kBroker).size() - 4);  // no telemetry or mirrors
     const auto& produce = response.api_keys[0];
     EXPECT_EQ(produce.api_key, 0);
     EXPECT_EQ(produce.min_version, 0);  // for librdkafka (KAFKA-18659)
@@ -43,7 +44,7 @@ TEST_F(ApiVersionsTest, TellsWhatIsServedHereInEveryVersion) {
   TestBench controller(protocol::ListenerKind::kController);
   controller.images.image = bench.images.image;
   const auto response = controller.ask(from(), 4);
-  ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kController).size());
+  ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kController).size() - 2);
   EXPECT_EQ(response.api_keys[0].api_key, 1);
 }
 

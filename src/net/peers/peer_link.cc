@@ -153,11 +153,12 @@ void PeerLink::connect() {
   state_ = State::kConnecting;
   setup_until_ = now() + options_.setup_timeout;
   arm(setup_until_);
-  ClientConnection::open(transport_, lane_, at_, options_.longest_answer,
-                         [weak = weak_from_this(), attempt = ++attempt_](auto connection) {
-                           const auto self = weak.lock();
-                           if (self && self->attempt_ == attempt) self->opened(std::move(connection));
-                         });
+  ClientConnection::open(
+      transport_, lane_, at_, options_.longest_answer,
+      [weak = weak_from_this(), attempt = ++attempt_, held = options_.transport_owner](auto connection) {
+        const auto self = weak.lock();
+        if (self && self->attempt_ == attempt) self->opened(std::move(connection));
+      });
 }
 
 void PeerLink::opened(io::IoResult<std::shared_ptr<ClientConnection>> connection) {

@@ -1,0 +1,141 @@
+#include "server/mirror/topic_round.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "config/value.h"
+#include "mirror/copied_configs.h"
+#include "mirror/topic_mark.h"
+#include "protocol/messages/describe_configs.h"
+#include "protocol/messages/report_mirror.h"
+
+namespace moldau::mirror {
+namespace {
+
+constexpr size_t kTopicsAtOnce = 100;
+
+class TopicRound final : public PollRound {
+ public:
+  explicit TopicRound(const PollContext& context) : context_(context), broker_(context.broker) {}
+
+  bool is_needed() const override {
+    int lower = 0;
+    broker_.image().brokers().for_each([&](BrokerId id, const BrokerRegistration& other) {
+      lower += id < broker_.self && !other.fenced ? 1 : 0;
+    });
+    return lower < 2 && (context_.settings.adds_topics() || !context_.running_topics().empty());
+  }
+
+  SourceLink::TopicNames topics() const override { return std::nullopt; }
+
+  void run(SourceClient& source, SourceView view, Done done) override {
+    link_ = &source.any_broker();
+    view_ = std::move(view);
+    done_ = std::move(done);
+    for (const std::string_view pattern : config::split_list(context_.settings.get(kTopicsInclude, ".*"))) {
+      const NameFilter alone(pattern, "__.*");
+      if (std::ranges::none_of(view_.topics, [&](const auto& entry) { return alone.matches(entry.first); }))
+        findings_.add_problem(
+            fmt::format("the source shows no topic that matches the regular expression {}", pattern));
+    }
+    const NameFilter filter = context_.settings.topics();
+    std::erase_if(view_.topics,
+                  [&](const auto& entry) { return !is_followed(entry.first, entry.second, filter); });
+    next_topics();
+  }
+
+ private:
+  bool is_followed(const std::string& name, const SourceTopic& topic, const NameFilter& filter) {
+    if (topic.error != ErrorCode::kNone || topic.partitions.empty()) return false;
+    const auto mark = TopicMark::read(broker_.image(), name);
+    if (mark && mark->mirror == context_.name)
+      return mark->state == State::kMirroring && !is_other_topic(mark->source_id, topic.id);
+    if (!context_.settings.adds_topics() || !filter.matches(name)) return false;
+    if (!broker_.image().topic(name)) return true;
+    findings_.add_problem(
+        fmt::format("topic {} is not copied, because this cluster already has it. Exclude it, or delete it "
+                    "if nobody needs its records",
+                    name));
+    return false;
+  }
+
+  void next_topics() {
+    asked_.clear();
+    while (!view_.topics.empty() && asked_.size() < kTopicsAtOnce)
+      asked_.insert(view_.topics.extract(view_.topics.begin()));
+    if (asked_.empty()) return done_(std::exchange(findings_, {}));
+    protocol::DescribeConfigsRequest request;
+    for (const auto& [name, topic] : asked_)
+      request.resources.push_back({static_cast<int8_t>(ConfigType::kTopic), name, source_config_keys()});
+    link_->ask(std::move(request), {1, 4}, [this, connections = link_->connections()](const auto& reply) {
+      if (reply && link_->connections() == connections) return report(reply->message);
+      if (!reply) findings_.add_problem(reply.error().message);
+      done_(std::exchange(findings_, {}));
+    });
+  }
+
+  bool is_current(std::string_view name, const SourceTopic& source, const config::Properties& configs) const {
+    const TopicImage* topic = broker_.image().topic(name);
+    return topic && topic->partitions.size() >= source.partitions.size() &&
+           std::ranges::all_of(configs, [&](const auto& entry) {
+             const std::string* stored = broker_.image().config(ConfigType::kTopic, name, entry.first);
+             return stored && *stored == entry.second;
+           });
+  }
+
+  void add_topic(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result,
+                 const SourceTopic& source, ports::Kept<protocol::ReportMirrorRequest>& report) {
+    const auto error = static_cast<ErrorCode>(result.error_code);
+    if (error != ErrorCode::kNone && error != ErrorCode::kTopicAuthorizationFailed)
+      return findings_.add_problem(
+          fmt::format("topic {}: {}", result.resource_name, source_error_text("DescribeConfigs", error)));
+    config::Properties configs;
+    for (const auto& entry : result.configs)
+      if (entry.value) configs[std::string(entry.name)] = *entry.value;
+    configs = copied_configs(std::move(configs));
+    if (is_current(result.resource_name, source, configs)) return;
+    auto& topic = report.message.topics.emplace_back();
+    topic = {result.resource_name,
+             source.id,
+             static_cast<int32_t>(source.partitions.size()),
+             source.replication_factor,
+             std::ranges::max(source.partitions, {}, &SourceLeader::epoch).epoch.value,
+             {}};
+    for (const auto& [key, value] : configs)
+      topic.configs.push_back({report.arena.keep(key), report.arena.keep(value)});
+  }
+
+  void report(const protocol::DescribeConfigsResponse& response) {
+    ports::Kept<protocol::ReportMirrorRequest> report{
+        {.name = context_.name, .source_cluster_id = view_.cluster_id}, {}, {}};
+    for (const auto& result : response.results)
+      if (const auto asked = asked_.extract(std::string(result.resource_name)))
+        add_topic(result, asked.mapped(), report);
+    if (report.message.topics.empty()) return next_topics();
+    broker_.controller.submit({.lane = &broker_.lane()}, ports::self_contained(report.message),
+                              lifetime_.guard([this](const auto& reply) {
+                                if (reply)
+                                  for (const std::string_view refusal : reply->message.refusals)
+                                    findings_.add_problem(refusal);
+                                next_topics();
+                              }));
+  }
+
+  const PollContext& context_;
+  const BrokerParts& broker_;
+  SourceLink* link_ = nullptr;
+  SourceView view_;  // with the topics that are still to do
+  decltype(SourceView::topics) asked_;
+  PollFindings findings_;
+  Done done_;
+  io::Lifetime lifetime_;
+};
+
+}  // namespace
+
+std::unique_ptr<PollRound> make_topic_round(const PollContext& context) {
+  return std::make_unique<TopicRound>(context);
+}
+
+}  // namespace moldau::mirror
