@@ -11,6 +11,7 @@
 
 #include "cli/apply/apply_command.h"
 #include "cli/debug/debug_command.h"
+#include "cli/mirror/mirror_command.h"
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
@@ -52,6 +53,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cli::acl_command());
   clients.push_back(cli::user_command());
   clients.push_back(cmd::migrate_command());
+  clients.push_back(cli::mirror_command());
   clients.push_back(cmd::metadata_command());
   clients.push_back(cmd::tier_command());
   clients.push_back(cli::apply_command());

@@ -75,6 +75,10 @@ STEPS = [
     ("migrate check", "", 0, "Nothing that was checked blocks"),
     ("tier describe", "", 1, "no Moldau broker has tiered storage"),
     ("topic restore", "lost --override rsm.config.storage.root={folder} --dry-run", 1, "the store has no topic"),
+    ("mirror list", "", 0, "SOURCE-CLUSTER-ID"),
+    ("mirror create", "absent", 1, "absent.properties"),
+    *((f"mirror {action}", "absent", 1, "absent does not exist")
+      for action in ("start", "pause", "resume", "recover", "promote", "stop", "delete", "describe", "verify", "acls")),
     ("export", "", 0, "orders"),
     ("apply", "{folder}/cluster.yaml --dry-run", 0, "topic new"),
     ("debug bundle", "", 0, "moldau_ready"),

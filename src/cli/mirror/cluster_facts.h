@@ -1,0 +1,45 @@
+// ClusterFacts: what a client sees of some topics, apart from their records. `promote` and `verify` compare those of both clusters, and
+// so do not rely on what the mirror believes.
+#pragma once
+#include "cli/mirror/mirror_status.h"
+#include "client/groups.h"
+
+namespace moldau::cli {
+
+struct OffsetRange {
+  int64_t start = 0, stable = 0, end = 0;
+  bool operator==(const OffsetRange&) const = default;
+};
+
+struct ClusterFacts {
+  std::map<std::string, Uuid> topic_ids;  // of all topics
+  std::map<TopicPartitionName, OffsetRange> ranges;
+  std::map<std::string, config::Properties> configs;  // the copied ones, if they may be read
+  std::map<std::string, std::map<TopicPartitionName, int64_t>> groups;
+  std::map<TopicPartitionName, BrokerId> leaders;
+  std::map<std::string, BrokerId> occupied_groups;  // those that may have members, with their coordinators
+};
+
+Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& status);
+Result<ClusterFacts> read_group_facts(Cluster& cluster, const MirrorStatus& status);  // needs no leaders
+// A group whose members consume some of the topics; empty if there is none.
+Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& status,
+                                         const ClusterFacts& facts);
+// Those with offsets that the source lacks: trials, or copies that the source has deleted since.
+std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local);
+
+struct MirrorDifference {
+  std::string subject, text;
+  bool may_pass = false;  // the mirror may just be behind
+};
+
+// Topics, partitions, configurations and groups. `whole`: topics that the mirror lacks count too.
+// A group that runs here may be ahead of the source.
+std::vector<MirrorDifference> compare_facts(const MirrorStatus& status, bool whole,
+                                            const ClusterFacts& source, const ClusterFacts& local);
+
+// Connects to the mirror's source. An empty `path` means the brokers' default place.
+Status with_mirror_source(Session& session, const MirrorStatus& status, const std::string& path,
+                          const std::function<Status(Cluster&)>& use);
+
+}  // namespace moldau::cli

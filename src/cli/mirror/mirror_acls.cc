@@ -1,0 +1,79 @@
+#include <algorithm>
+
+#include "cli/mirror/cluster_facts.h"
+#include "cli/mirror/mirror_checks.h"
+#include "client/access/acls.h"
+#include "protocol/messages/describe_user_scram_credentials.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr int8_t kDenyingAcl = 2, kAllowingAcl = 3;
+
+std::vector<StandardAcl> acls_only_in(const AclSet& acls, const AclSet& others, int8_t permission) {
+  std::vector<StandardAcl> found;
+  // Those for the cluster name the nodes and operators of one side.
+  for (const StandardAcl& acl : acls)
+    if (acl.permission_type == permission && acl.resource_type != kAclResourceCluster &&
+        !others.contains(acl))
+      found.push_back(acl);
+  return found;
+}
+
+Status change_mirrored_acls(Cluster& cluster, const std::vector<StandardAcl>& acls, bool adds) {
+  if (acls.empty()) return {};
+  std::vector<AclFilter> filters;
+  std::ranges::transform(acls, std::back_inserter(filters), exact_filter);
+  TRY_ASSIGN(const AclChanges changes, adds ? create_acls(cluster, acls) : delete_acls(cluster, filters));
+  return changes.failures.empty() ? Status() : std::unexpected(changes.failures.front());
+}
+
+Result<std::set<std::string>> scram_user_names(Cluster& cluster) {
+  TRY_ASSIGN(const auto reply,
+             cluster.ask(protocol::DescribeUserScramCredentialsRequest{.users = std::nullopt}));
+  if (reply->error_code != 0)
+    return std::unexpected(answer_error("the SCRAM users", reply->error_code, reply->error_message));
+  std::set<std::string> names;
+  for (const auto& result : reply->results) names.emplace(result.user);
+  return names;
+}
+
+Result<std::vector<std::string>> missing_scram_users(Cluster& source, Cluster& local) {
+  TRY_ASSIGN(const auto theirs, scram_user_names(source));
+  TRY_ASSIGN(const auto ours, scram_user_names(local));
+  std::vector<std::string> missing;
+  std::ranges::set_difference(theirs, ours, std::back_inserter(missing));
+  return missing;
+}
+
+Status compare_acls_with(Session& session, Cluster& source, const MirrorAclOptions& options) {
+  const auto theirs = find_acls(source, {AclFilter()});
+  if (!theirs) return fail(theirs.error().code, "in the source: " + theirs.error().message);
+  TRY_ASSIGN(const AclSet ours, find_acls(session.cluster, {AclFilter()}));
+  Table table{"acls", {"change", "applied", "acl"}, {}};
+  // In this order, no moment allows more than the state before or the state after.
+  for (const auto& [adds, permission] :
+       {std::pair(true, kDenyingAcl), {false, kAllowingAcl}, {true, kAllowingAcl}, {false, kDenyingAcl}}) {
+    const auto acls =
+        adds ? acls_only_in(*theirs, ours, permission) : acls_only_in(ours, *theirs, permission);
+    const bool applies = adds ? options.apply : options.remove;
+    if (applies) TRY(change_mirrored_acls(session.cluster, acls, adds));
+    for (const StandardAcl& acl : acls)
+      table.rows.push_back({adds ? "add" : "remove", applies, acl_text(acl)});
+  }
+  const auto users = missing_scram_users(source, session.cluster);
+  if (!users) session.warn(users.error().message);
+  print(session.out, session.format,
+        Description{{{"missing_users", users ? Cell(*users) : Cell()}}, {std::move(table)}});
+  return {};
+}
+
+}  // namespace
+
+Status compare_mirror_acls(Session& session, const MirrorAclOptions& options) {
+  TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, {options.name, {}}));
+  return with_mirror_source(session, status, options.source,
+                            [&](Cluster& source) { return compare_acls_with(session, source, options); });
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,290 @@
+#include "cli/mirror/mirror_ending.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "cli/mirror/cluster_facts.h"
+#include "cli/mirror/mirror_views.h"
+#include "client/topics.h"
+#include "protocol/messages/delete_topics.h"
+
+namespace moldau::cli {
+namespace {
+
+using mirror::DescribedPartition;
+using mirror::DescribedTopic;
+using mirror::State;
+
+constexpr Duration kQuietSource = std::chrono::seconds(1);
+
+Status confirm_ending(Session& session, const MirrorEnding& options, const std::string& effect) {
+  if (options.yes || (session.interactive && session.confirm(effect + " Continue?"))) return {};
+  return fail(ErrorCode::kPolicyViolation, effect + " Nothing was changed; --yes confirms it.");
+}
+
+Result<MirrorStatus> stop_and_wait(Session& session, const MirrorEnding& options) {
+  TRY(alter_mirror(session.cluster, options.scope, "stop"));
+  return await_mirror(
+      session.cluster, options.scope, from_seconds(options.max_wait_s), [](const MirrorStatus& status) {
+        std::string missing;
+        status.for_each_partition([&](const DescribedTopic& topic, const DescribedPartition& partition) {
+          if (!has_stopped(topic) && (missing.empty() || partition.stop_offset < 0))
+            missing = fmt::format("{}-{} to stop, which needs a leader and min.insync.replicas", topic.name,
+                                  partition.partition_index);
+        });
+        return missing;
+      });
+}
+
+class Promotion {
+ public:
+  Promotion(Session& session, Cluster& source, const MirrorEnding& options)
+      : session_(session), source_(source), options_(options) {}
+
+  Status run() {
+    TRY_ASSIGN(const MirrorStatus ready,
+               await_mirror(session_.cluster, options_.scope, from_seconds(options_.max_wait_s),
+                            [this](const MirrorStatus& status) { return awaited(status); }));
+    for (const std::string& group : ready.local_groups)
+      session_.warn(fmt::format(
+          "group {} keeps the offsets that it has in this cluster, because it has members or commits here",
+          group));
+    for (const std::string& group : only_here_)
+      session_.warn(fmt::format(
+          "group {} has offsets here that the source does not have; it will continue from them", group));
+    TRY_ASSIGN(MirrorStatus stopped, stop_and_wait(session_, options_));
+    // The source may have deleted the topics that moved earlier. A repeated command checks them all.
+    for (const auto& [name, topic] : ready.topics)
+      if (has_stopped(topic) && !seen_.ranges.empty() && stopped.topics.erase(name) > 0)
+        stopped.stopped_topics.insert(name);
+    TRY(check_promotable(stopped));
+    return check_afterwards(stopped);
+  }
+
+ private:
+  static Status check_promotable(const MirrorStatus& status) {
+    Status allowed;
+    status.for_each_partition([&](const DescribedTopic& topic, const DescribedPartition& partition) {
+      if (!partition.failure.empty())
+        allowed = fail(
+            ErrorCode::kPolicyViolation,
+            fmt::format("{}-{} has failed: {}. Recover it, or accept its records with `moldau mirror stop`",
+                        topic.name, partition.partition_index, partition.failure));
+      else if (topic.state == mirror::state_name(State::kPaused))
+        allowed =
+            fail(ErrorCode::kPolicyViolation, fmt::format("topic {} is paused. Resume it first", topic.name));
+    });
+    return allowed;
+  }
+
+  std::string awaited_records(const MirrorStatus& status, const ClusterFacts& local) const {
+    for (const auto& [name, theirs] : seen_.ranges) {
+      const OffsetRange& ours = local.ranges.at(name);
+      const DescribedPartition& partition =
+          status.topics.at(name.topic).partitions[static_cast<size_t>(name.partition)];
+      const std::string text = fmt::format("{}-{}", name.topic, name.partition);
+      if (!partition.is_connected) return fmt::format("{} to reach the source. {}", text, partition.problem);
+      if (ours.end != theirs.end)
+        return fmt::format("{} to end at offset {}; it ends at {}", text, theirs.end, ours.end);
+      if (std::min(ours.stable, theirs.stable) < theirs.end)
+        return fmt::format("the transaction from offset {} of {} to end",
+                           std::min(ours.stable, theirs.stable), text);
+      if (ours.start < theirs.start) return fmt::format("{} to start at offset {}", text, theirs.start);
+    }
+    return {};
+  }
+
+  Result<std::string> awaited(MirrorStatus status) {
+    status.set_stopped_aside();
+    TRY(check_promotable(status));
+    // An earlier run has begun the stop, so nothing more will be copied.
+    if (status.settings.get(mirror::kMirrorState) == mirror::state_name(State::kStopped) &&
+        std::ranges::all_of(status.topics, [](const auto& entry) {
+          return entry.second.state == mirror::state_name(State::kStopping);
+        }))
+      return "";
+    auto theirs = read_cluster_facts(source_, status);
+    if (!theirs) return "the source: " + theirs.error().message;
+    const bool has_moved = !have_same_ends(*theirs, seen_) || theirs->groups != seen_.groups;
+    seen_ = *std::move(theirs);
+    if (has_moved) quiet_since_ = source_.wire().now();
+    if (source_.wire().now() - quiet_since_ < kQuietSource)
+      return "the source's producers and consumers to stop";
+    const auto consuming = find_consuming_group(source_, status, seen_);
+    if (!consuming) return "the source: " + consuming.error().message;
+    if (std::exchange(had_consumers_, !consuming->empty()) && !had_consumers_)
+      return "the last commits in the source";
+    if (had_consumers_) return fmt::format("the members of group {} to leave the source", *consuming);
+    const auto ours = read_cluster_facts(session_.cluster, status);
+    if (!ours) return ours.error().message;
+    const auto differences = compare_facts(status, options_.scope.topics.empty(), seen_, *ours);
+    only_here_ = groups_only_here(seen_, *ours);
+    if (differences.empty()) return awaited_records(status, *ours);
+    std::string first = differences.front().subject + ": " + differences.front().text;
+    if (!differences.front().may_pass) return fail(ErrorCode::kPolicyViolation, first);
+    return first;
+  }
+
+  static bool have_same_ends(const ClusterFacts& a, const ClusterFacts& b) {
+    return std::ranges::equal(a.ranges, b.ranges, [](const auto& x, const auto& y) {
+      return x.first == y.first && x.second.end == y.second.end;
+    });
+  }
+
+  static Result<ClusterFacts> read_again(Cluster& cluster, const MirrorStatus& stopped) {
+    for (Retry retry(cluster);;) {
+      auto facts = read_cluster_facts(cluster, stopped);
+      if (facts) return facts;
+      if (!retry.again(facts.error()))
+        return fail(facts.error().code,
+                    "the topics are writable, but the last check has failed: " + facts.error().message);
+    }
+  }
+
+  Status check_afterwards(const MirrorStatus& stopped) {
+    TRY_ASSIGN(ClusterFacts after, read_again(source_, stopped));
+    TRY_ASSIGN(const ClusterFacts ours, read_again(session_.cluster, stopped));
+    for (const MirrorDifference& difference :
+         compare_facts(stopped, options_.scope.topics.empty(), after, ours))
+      session_.failed({ErrorCode::kPolicyViolation, difference.subject + ": " + difference.text});
+    Table table{"partitions", {"topic", "partition", "stop_offset", "source_end"}, {}};
+    for (const auto& [name, range] : after.ranges) {
+      const auto& partitions = stopped.topics.at(name.topic).partitions;
+      const int64_t stop = name.partition < std::ssize(partitions)
+                               ? partitions[static_cast<size_t>(name.partition)].stop_offset
+                               : 0;
+      table.rows.push_back({name.topic, name.partition, stop, range.end});
+      if (stop != range.end)
+        session_.failed({ErrorCode::kPolicyViolation,
+                         fmt::format("{}-{} stopped at offset {}, but the source now ends at {}", name.topic,
+                                     name.partition, stop, range.end)});
+    }
+    for (auto& [group, offsets] : after.groups) {
+      std::erase_if(offsets, [&](const auto& entry) { return !seen_.ranges.contains(entry.first); });
+      if (offsets != seen_.groups[group])
+        session_.failed(
+            {ErrorCode::kPolicyViolation,
+             fmt::format("group {} has committed in the source meanwhile, so it may read records twice",
+                         group)});
+    }
+    print(session_.out, session_.format, table);
+    return {};
+  }
+
+  Session& session_;
+  Cluster& source_;
+  const MirrorEnding& options_;
+  ClusterFacts seen_;  // of the source
+  std::vector<std::string> only_here_;
+  bool had_consumers_ = false;
+  Instant quiet_since_ = source_.wire().now();
+};
+
+// An unclean election here can take records away after their offsets were copied. Those groups would skip new records.
+void rewind_groups(Session& session, const ClusterFacts& before, const MirrorStatus& stopped) {
+  for (const auto& [group, offsets] : before.groups) {
+    std::map<TopicPartitionName, int64_t> lowered;
+    for (const auto& [name, offset] : offsets) {
+      const auto topic = stopped.topics.find(name.topic);
+      if (topic == stopped.topics.end() || name.partition >= std::ssize(topic->second.partitions)) continue;
+      if (const int64_t stop = topic->second.partitions[static_cast<size_t>(name.partition)].stop_offset;
+          offset > stop)
+        lowered[name] = stop;
+    }
+    if (lowered.empty()) continue;
+    session.warn(fmt::format("rewinding group {} to the stop offsets", group));
+    if (const Status rewound = commit_offsets(session.cluster, group, lowered); !rewound)
+      session.failed(rewound.error());
+  }
+}
+
+Status check_recopy(Cluster& source, const MirrorStatus& status) {
+  const mirror::NameFilter filter = status.settings.topics();
+  for (const auto& [name, topic] : status.topics) {
+    if (topic.state != mirror::state_name(State::kMirroring) || !status.settings.adds_topics() ||
+        !filter.matches(name))
+      return fail(
+          ErrorCode::kPolicyViolation,
+          fmt::format("topic {} would not be copied again: it is paused, stopped or outside of the filter",
+                      name));
+    if (std::ranges::any_of(topic.partitions, [](const auto& p) {
+          return p.failure == mirror::kLostStop || p.leader_epoch < 0;
+        }))
+      return fail(
+          ErrorCode::kPolicyViolation,
+          fmt::format("topic {} may have records that were written here; see `moldau mirror describe`",
+                      name));
+    if (const auto found = existing_topic(source, name); !found)
+      return fail(found.error().code,
+                  fmt::format("cannot read topic {} in the source ({}), so this may be its only copy", name,
+                              error_name(found.error().code)));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status promote_mirror(Session& session, const MirrorEnding& options) {
+  TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, options.scope));
+  TRY(status.check_has_topics());
+  return with_mirror_source(session, status, options.source,
+                            [&](Cluster& source) { return Promotion(session, source, options).run(); });
+}
+
+Status stop_mirror(Session& session, const MirrorEnding& options) {
+  TRY(mirror_status(session.cluster, options.scope));
+  TRY(confirm_ending(session, options,
+                     "This ends the copy for good, without the records that have not arrived yet."));
+  TRY_ASSIGN(MirrorStatus before, mirror_status(session.cluster, options.scope));
+  before.set_stopped_aside();
+  const auto groups = read_group_facts(session.cluster, before);
+  TRY_ASSIGN(const MirrorStatus stopped, stop_and_wait(session, options));
+  groups ? rewind_groups(session, *groups, stopped)
+         : session.warn("cannot check the groups: " + groups.error().message);
+  for (const std::string& problem : before.problems)
+    session.warn("the last poll of topics and groups: " + problem);
+  Table table{"partitions",
+              {"topic", "partition", "stop_offset", "last_known_lag", "contact_age_ms",
+               "aborted_transactions", "note"},
+              {}};
+  stopped.for_each_partition([&](const DescribedTopic& topic, const DescribedPartition& partition) {
+    auto& earlier = before.topics[std::string(topic.name)].partitions;
+    earlier.resize(topic.partitions.size());
+    const DescribedPartition& last = earlier[static_cast<size_t>(partition.partition_index)];
+    table.rows.push_back({topic.name, partition.partition_index, known_count(partition.stop_offset),
+                          known_count(last.lag), known_count(last.contact_age_ms), partition.aborted,
+                          last.failure.empty() ? last.problem : last.failure});
+  });
+  print(session.out, session.format, table);
+  session.warn("the topics are writable. Whatever the source has from the stop offsets on is missing here");
+  return {};
+}
+
+Status recopy_topics(Session& session, const MirrorEnding& options) {
+  if (options.scope.topics.empty()) return invalid_request("--recopy needs the names of the topics");
+  TRY(confirm_ending(session, options,
+                     "This deletes the copies here, also the records that the source no longer has."));
+  TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, options.scope));
+  TRY(with_mirror_source(session, status, options.source,
+                         [&](Cluster& source) { return check_recopy(source, status); }));
+  protocol::DeleteTopicsRequest request;
+  request.timeout_ms = session.cluster.timeout_ms();
+  for (const auto& [name, topic] : status.topics) request.topics.push_back({std::nullopt, topic.topic_id});
+  TRY_ASSIGN(const auto reply, session.cluster.ask(request, {6, 6}));
+  for (const auto& result : reply->responses)
+    if (result.error_code != 0)
+      return std::unexpected(
+          answer_error(result.name.value_or("a topic"), result.error_code, result.error_message));
+  TRY_ASSIGN(const MirrorStatus again, await_mirror(session.cluster, options.scope, session.cluster.timeout(),
+                                                    [&](const MirrorStatus& now) -> std::string {
+                                                      for (const auto& [name, topic] : now.topics)
+                                                        if (topic.topic_id == status.topics.at(name).topic_id)
+                                                          return "the new copy of " + name;
+                                                      return {};
+                                                    }));
+  print_mirror(session, again, false);
+  return {};
+}
+
+}  // namespace moldau::cli
