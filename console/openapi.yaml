@@ -886,6 +886,14 @@ components:
         placeholders: {type: integer}
         size_bytes: {type: [integer, "null"], description: "Of one copy, on the brokers' disks."}
         end_offsets: {type: [integer, "null"], description: The sum over all partitions. Subtract two responses to get a rate.}
+        mirror:
+          description: Only while a mirror keeps the topic read-only.
+          type: object
+          required: [name, state, lag]
+          properties:
+            name: {type: string}
+            state: {type: string}
+            lag: {type: [integer, "null"], description: Only with `size`.}
         at_ms: {type: integer, description: The node's time.}
         warnings: {$ref: "#/components/schemas/Warnings"}
     Topic:

@@ -13,6 +13,7 @@
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
+#include "console/api/topic_mirror.h"
 #include "console/api/topic_tier.h"
 #include "console/api/warnings.h"
 #include "metadata/quorum_acks.h"
@@ -374,6 +375,8 @@ Result<json::Object> get_topic_summary(const Call& call) {
       topics.front(), with_size ? find_topic_sizes(call.cluster, topics, warnings).of(0) : std::nullopt);
   summary["id"] = topics.front().id.text();
   summary["end_offsets"] = json::or_null(ends);
+  if (auto mirror = find_topic_mirror(call, topics.front().name, with_size))
+    summary["mirror"] = *std::move(mirror);
   summary["at_ms"] = call.now;
   summary["warnings"] = warnings.to_json();
   return summary;

@@ -27,6 +27,14 @@ function Retention({ topic }: { topic: string }): VNode {
   return <>{configs ? retentionOf(Object.fromEntries(configs.map(({ name, value }) => [name, value]))) : UNKNOWN}</>;
 }
 
+function mirrorFacts(mirror: Api["TopicSummary"]["mirror"]): [string, string][] {
+  if (!mirror) return [];
+  return [
+    ["Read-only mirror", `${mirror.name}: ${mirror.state.toLowerCase()}`],
+    ["Behind the source", integer(mirror.lag)],
+  ];
+}
+
 function useRate(summary: Api["TopicSummary"] | undefined): number | null {
   const readings = useRef<Api["TopicSummary"][]>([]);
   const [rate, setRate] = useState<number | null>(null);
@@ -60,6 +68,7 @@ export function TopicSummary({ topic, rights }: { topic: string; rights: Rights 
           "Status",
           summary ? <TopicStatus topic={{ ...summary, unconfirmed: summary.warnings.length > 0 }} /> : UNKNOWN,
         ],
+        ...mirrorFacts(summary?.mirror),
       ]}
     />
   );
