@@ -233,6 +233,7 @@ ClusterPlan draw_cluster_plan(Prng& prng, std::optional<Feature> forced) {
   if (plan.tiered) draw_tier_settings(prng, plan);
   if (plan.byte_rate_quota == 0)
     plan.large_record_bytes = plan.topic_configs.contains("internal.segment.bytes") ? 500 : 3000;
+  plan.mirror = draw_feature(prng, Feature::kMirror, plan, forced);
   return plan;
 }
 

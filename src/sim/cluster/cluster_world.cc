@@ -53,6 +53,7 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(plan.snapshot_every_bytes);
   properties["log.dirs"] = fmt::to_string(fmt::join(plan.log_dirs(), ","));
   if (plan.disk_stalls) properties["metadata.log.dir"] = plan.metadata_dir();
+  if (plan.mirror) properties["moldau.mirror.sources.dir"] = "/mirrors";
   if (plan.racks) properties["broker.rack"] = "rack" + std::to_string(id % 3);
   if (plan.under_replicated) properties["enable.under.replicated.topic.creation"] = "true";
   if (plan.snapshot_every_bytes < 100'000) {
@@ -62,6 +63,13 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   if (plan.peril == DiskPeril::kFlushed) properties["log.flush.interval.messages"] = "1";
   for (const auto& [key, value] : plan.node_configs) properties[key] = value;
   return properties;
+}
+
+void write_source_file(io::FileSystem& disk) {
+  const bool written = disk.create_directories("/mirrors") && disk.sync_dir("/") &&
+                       disk.replace(fmt::format("/mirrors/{}.properties", kMirrorSource),
+                                    as_bytes(fmt::format("bootstrap.servers={}", kMirrorSource)));
+  ASSERT(written, "an empty disk");
 }
 
 WorldOptions world_options_of(uint64_t seed, const ClusterPlan& plan) {
@@ -136,6 +144,7 @@ void ClusterWorld::add_machine(Node& node) {
       },
       machine);
   ids_[node.machine] = node.id;
+  if (plan_.mirror) write_source_file(node.machine->disk());
 }
 
 void ClusterWorld::add(int id, bool controller, bool broker, const std::string& voters) {

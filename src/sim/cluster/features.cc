@@ -47,6 +47,7 @@ constexpr auto kFeatures = std::to_array<FeatureRow>({
     {kShares, "shares", 18, is_set<&ClusterPlan::shares>},
     {kStreams, "streams", 12, is_set<&ClusterPlan::streams>},
     {kCompaction, "compaction", 30, is_set<&ClusterPlan::compaction>},
+    {kMirror, "mirror", 12, is_set<&ClusterPlan::mirror>, "mirror: it has stopped"},
 });
 
 struct Exclusion {
@@ -57,7 +58,7 @@ struct Exclusion {
 // The pairs that are not permitted.
 const std::array<Exclusion, 2> kExclusions{{
     // Nothing is promised about a transaction, a group's offsets or a key's last value once committed records are lost.
-    {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction}},
+    {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction, kMirror}},
     // The promise is about one bad node. These faults harm the disks of the others too.
     {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery, kHalfDead}},
 }};

@@ -36,6 +36,7 @@ enum class Feature : uint8_t {
   kShares,
   kStreams,
   kCompaction,
+  kMirror,
 };
 
 std::optional<Feature> feature_named(std::string_view name);  // as in WORLD=

@@ -10,10 +10,11 @@
 
 namespace moldau::sim {
 
-KeyedProducer::KeyedProducer(const ClientWorld& machine, KeyLedger& ledger, bool transactional)
-    : machine_(machine), ledger_(ledger), client_(machine) {
+KeyedProducer::KeyedProducer(const ClientWorld& machine, KeyLedger& ledger, bool transactional,
+                             std::string_view topic, int64_t first_key)
+    : machine_(machine), ledger_(ledger), topic_(topic), first_key_(first_key), client_(machine) {
   if (!transactional) return;
-  transactional_id_ = "keyed-producer";
+  transactional_id_ = std::string(topic) + "-producer";
   coordinator_ = {Destination::Kind::kTransaction, std::string(*transactional_id_)};
 }
 
@@ -43,7 +44,7 @@ void KeyedProducer::begin() {
 
 void KeyedProducer::write() {
   const std::string key = fmt::format("{}-{}", is_transactional() ? "transactional" : "plain",
-                                      ++writes_ / 3 + machine_.prng.between(0, 3));
+                                      first_key_ + ++writes_ / 3 + machine_.prng.between(0, 3));
   const bool is_tombstone = machine_.prng.chance(35);
   open_writes_.push_back(ledger_.add_write(key, is_tombstone));
   if (!is_transactional()) ledger_.on_commit_requested(open_writes_.back());
@@ -60,9 +61,9 @@ void KeyedProducer::write() {
 
 void KeyedProducer::send_batch() {
   protocol::ProduceRequest request{.transactional_id = transactional_id_, .acks = -1, .timeout_ms = 1000};
-  request.topic_data.emplace_back().name = kKeyedTopic;
+  request.topic_data.emplace_back().name = topic_;
   request.topic_data.back().partition_data.push_back({0, protocol::Records(as_bytes(batch_))});
-  client_.send({Destination::Kind::kPartition, std::string(kKeyedTopic)}, request, 12,
+  client_.send({Destination::Kind::kPartition, std::string(topic_)}, request, 12,
                [this](const protocol::ProduceResponse* response) {
                  const auto again = [this] { send_batch(); };
                  if (!response) return recover(std::nullopt, again);

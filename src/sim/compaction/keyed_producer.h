@@ -1,4 +1,4 @@
-// KeyedProducer: writes values and tombstones to kKeyedTopic, one record at a time. It uses each key a few times and then never
+// KeyedProducer: writes values and tombstones to partition 0, one record at a time. It uses each key a few times and then never
 // again, so no later write hides a record that returns. A transactional one aborts some of its transactions.
 // Owner: one lane of a client node.
 #pragma once
@@ -12,7 +12,8 @@ inline constexpr std::string_view kKeyedTopic = "keyed";  // it has one partitio
 
 class KeyedProducer {
  public:
-  KeyedProducer(const ClientWorld& machine, KeyLedger& ledger, bool transactional);
+  KeyedProducer(const ClientWorld& machine, KeyLedger& ledger, bool transactional,
+                std::string_view topic = kKeyedTopic, int64_t first_key = 0);
 
   void start() { init(); }
   void stop() { stopping_ = true; }  // after the current write or transaction
@@ -33,7 +34,9 @@ class KeyedProducer {
 
   const ClientWorld& machine_;
   KeyLedger& ledger_;
-  std::optional<std::string_view> transactional_id_;
+  const std::string_view topic_;
+  const int64_t first_key_;
+  std::optional<std::string> transactional_id_;
   Destination coordinator_;
   RoutingClient client_;
   ProducerIdAndEpoch producer_;

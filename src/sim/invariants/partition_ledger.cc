@@ -242,6 +242,7 @@ void PartitionLedger::check_producers(BrokerId broker, const ReplicaShadow& shad
   };
   std::map<int64_t, Last> expected;
   for (const ShadowBatch& batch : shadow.batches()) {
+    if (batch.is_seal()) expected.clear();
     if (batch.producer < 0) continue;
     if (batch.control) {  // a marker with a new epoch starts the sequences again
       const auto last = expected.find(batch.producer);

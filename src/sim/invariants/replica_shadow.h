@@ -25,6 +25,8 @@ struct ShadowBatch {
   WallMs max_timestamp = -1;
   bool transactional = false;
   bool aborts = false;  // a marker
+
+  bool is_seal() const { return control && producer < 0; }  // of a mirror
 };
 
 ShadowBatch shadow_of(const BatchHeader& header);  // the fields that a header has

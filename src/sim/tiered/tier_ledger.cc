@@ -22,6 +22,8 @@ struct ExpectedProducer {
 };
 
 void replay_producer(std::map<int64_t, ExpectedProducer>& producers, const ShadowBatch& batch) {
+  if (batch.is_seal())
+    std::erase_if(producers, [](const auto& entry) { return entry.second.transaction_start < 0; });
   if (batch.producer < 0) return;
   ExpectedProducer& producer = producers[batch.producer];
   if (std::exchange(producer.epoch, batch.producer_epoch) != batch.producer_epoch) producer.last_offset = -1;

@@ -2,6 +2,7 @@
 
 #include "sim/damage/damage_workload.h"
 #include "sim/groups/group_workload.h"
+#include "sim/mirror/mirror_workload.h"
 #include "sim/power/log_churn.h"
 #include "sim/shares/share_workload.h"
 #include "sim/streams/streams_workload.h"
@@ -63,6 +64,7 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
   if (plan.streams)
     workloads.push_back(std::make_unique<StreamsWorkload>(
         clients, StreamsWorkload::Options{replicas, configs, plan.transactions}));
+  if (plan.mirror) workloads.push_back(make_mirror_workload(cluster, clients, configs));
   if (plan.tiered) workloads.push_back(make_tiered_workload(cluster, clients));
   if (plan.outages || plan.directories) workloads.push_back(std::make_unique<LogChurn>(clients, plan));
   return workloads;
