@@ -239,3 +239,11 @@ groups:
         annotations:
           summary: "Group {{ $labels.consumergroup }} has lag and commits nothing on {{ $value }} partitions of {{ $labels.topic }}."
           runbook: "docs/operate/alerts.md#clients"
+
+      - alert: MoldauMirrorStalled
+        expr: moldau_mirrors_stalled > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not copy some partitions of a mirror. `moldau mirror describe` shows why."
+          runbook: "docs/operate/alerts.md#mirrors"

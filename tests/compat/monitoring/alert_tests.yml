@@ -214,3 +214,14 @@ tests:
           - {labels: '{alertname="MoldauTierFailing",job="c",instance="a"}', value: 1}
           - {labels: '{alertname="MoldauTierUploadsBehind",job="c"}', value: 1}
           - {labels: '{alertname="MoldauTierObjectDamaged",job="c",instance="a"}', value: 1}
+
+  - name: one mirror stalls briefly, and another for good
+    interval: 1m
+    input_series:
+      - {series: 'moldau_mirrors_stalled{job="c",instance="a"}', values: 0x8 1 1}
+      - {series: 'moldau_mirrors_stalled{job="c",instance="b"}', values: 1x10}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauMirrorStalled",job="c",instance="b"}', value: 1}
