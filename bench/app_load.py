@@ -23,6 +23,7 @@ TIMEOUT_S = 60
 STAMP_BYTES = 17  # a value starts with the time of sending
 BURST = 10  # records between two pauses of the producer
 SETTINGS = json.loads(os.environ.get("APP_SETTINGS", "{}"))
+CONSUMERS_BOOTSTRAP = SETTINGS.pop("consumer.bootstrap.servers", None)
 Sample = tuple[float, float]
 
 
@@ -89,7 +90,7 @@ def produce(bootstrap: str, topic: str, rate: int, acknowledged: list[Sample] | 
 
 
 def main(bootstrap: str, topic: str, rate: str, consumer_count: str) -> None:
-    consumers = [start_consumer(bootstrap, topic, f"app{n}") for n in range(int(consumer_count))]
+    consumers = [start_consumer(CONSUMERS_BOOTSTRAP or bootstrap, topic, f"app{n}") for n in range(int(consumer_count))]
     for consumer in consumers:
         consumer.recv()
     samples: list[Sample] = []

@@ -84,6 +84,10 @@ def streams_jars():
     return _jars(kafka.VERSION, "kafka-streams", "streams-pom.xml")
 
 
+def mirror_maker_jars() -> pathlib.Path:
+    return _jars("3.9.2", "mirror-maker", "mirror-maker-pom.xml")
+
+
 def _jars(version, name="kafka-clients", pom_name="pom.xml"):
     pom = HERE / "java" / pom_name
     return install_once(f"{name}-{version}", [pom], lambda folder: run(
