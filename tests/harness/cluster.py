@@ -24,10 +24,11 @@ class Cluster:
     `formatted`: otherwise the nodes start with empty directories.
     `dynamic`: the first voter founds a KIP-853 quorum alone, and the others start as observers.
     `namespaces`: each broker has an address of its own in `self.network`; needs root and controller=None.
-    `disks`: each broker has a disk that can be filled; needs root."""
+    `disks`: each broker has a disk that can be filled; needs root.
+    `prefix`: of the brokers' folders."""
 
     def __init__(self, context, kinds, controller="moldau", properties=None, *, overrides=None, only_brokers=0, only_controllers=None,
-                 formatted=True, dynamic=False, namespaces=False, disks=False):
+                 formatted=True, dynamic=False, namespaces=False, disks=False, prefix="broker"):
         self.formatted = formatted
         self.network = context.close_at_end(Network(len(kinds))) if namespaces else None
         self.controller = context.new_controller(SHORT_SESSION, controller) if controller else None
@@ -36,7 +37,7 @@ class Cluster:
         self.brokers, voters = {}, {}
         defaults = {**SHORT_TIMEOUTS, "offsets.topic.replication.factor": str(min(3, len(kinds)))}
         for number, kind in enumerate(kinds, 1):
-            broker = self.brokers[number] = context.new_broker(defaults, kind, f"broker-{number}")
+            broker = self.brokers[number] = context.new_broker(defaults, kind, f"{prefix}-{number}")
             if namespaces:
                 broker.host, broker.wrapper = self.network.address(number), self.network.command(number, [])
             if disks:

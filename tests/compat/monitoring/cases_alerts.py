@@ -9,6 +9,8 @@ import resource
 import time
 
 from compat.healing.small_logs import damage_at, fill
+from compat.mirror.mirroring import Mirror
+from compat.mirror.scripted_source import Log, ScriptedSource
 from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
 from compat.storage.two_directories import TwoDirectories
 from compat.tiered.support import TIERED, bucket, objects, tiered_cluster, wait_until_remote, write
@@ -237,3 +239,13 @@ def alerts_fire_for_tiered_storage(context):
     away.rename(root)
     objects(context, "t", ".log")[0].unlink()
     recorder.expect("MoldauTierObjectDamaged", minutes=1, each_minute=lambda: node.call("Fetch", 12, bodies.fetch("t", 0)))
+
+
+@outage_case
+def alerts_fire_for_a_mirror_whose_source_has_changed(context):
+    source = context.close_at_end(ScriptedSource(t=Log().add(b"a")))
+    mirror = Mirror(context, source).create()
+    mirror.partition("t", high_watermark=1)
+    recorder = Recorder(context, mirror.target)
+    source.replace(t=Log().add(b"b"))
+    recorder.expect("MoldauMirrorStalled", minutes=7)

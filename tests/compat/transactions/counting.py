@@ -14,9 +14,9 @@ KEYS = "abcde"
 class Feeder:
     """Writes all keys to the topic `in`, in rounds, until it is stopped."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, rounds):
         self.producer = rdkafka.producer(cluster, enable_idempotence=True, log_level=0)
-        self.rounds, self.errors, self.stopping = 0, [], threading.Event()
+        self.rounds, self.errors, self.stopping = rounds, [], threading.Event()
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
@@ -37,12 +37,21 @@ class CountingRun:
     """Creates and feeds the topic `in`. The cluster has the topic `out`."""
 
     def __init__(self, context, cluster):
-        self.folder, self.cluster = context.folder, cluster
+        self.folder = context.folder
         rdkafka.create(cluster, "in", 2, replicas=3)
-        self.jars, self.instances, self.received = clients.streams_jars(), [], 0
+        self.jars, self.instances = clients.streams_jars(), []
+        self._connect(cluster, 0)
+
+    def move_to(self, cluster):
+        """After the feeder has stopped."""
+        self.reader.close()
+        self._connect(cluster, self.feeder.rounds)
+
+    def _connect(self, cluster, rounds):
+        self.cluster, self.received = cluster, 0
         self.reader = rdkafka.consumer(cluster, isolation_level="read_committed", log_level=0)
         self.reader.assign([rdkafka.library().TopicPartition("out", partition, 0) for partition in range(PARTITIONS)])
-        self.feeder = Feeder(cluster)
+        self.feeder = Feeder(cluster, rounds)
 
     def start(self, name, *settings):
         command = ["java", *kafka.TOOL_JVM, "-cp", f"{self.jars}/*", ROOT / "tests/compat/java/StreamsCount.java",
