@@ -18,10 +18,10 @@ void LoadingLines::expect(int64_t logs) {
 }
 
 std::function<bool(const RecoveryProgress&)> LoadingLines::begin(const std::string& log) {
-  const Instant now = lane_.clock().now();
   expect(1);
-  return [this, log, told = now](const RecoveryProgress& p) mutable {
+  return [this, log, told = lane_.clock().now()](const RecoveryProgress& p) mutable {
     const Instant at = lane_.clock().now();
+    if (p.segments_total == 0) told = at;  // the log has only waited for its turn
     if (at - told < kEvery) return true;
     told = at;
     logger_.info(
