@@ -142,6 +142,12 @@ TEST_F(TransactionShardTest, ADelayedEndTxnDoesNotEndTheNextTransaction) {
   EXPECT_EQ(state().state, kOngoing);
 }
 
+TEST_F(TransactionShardTest, TheCommitOfAnUnknownTransactionIsRefusedOnlyWithAWrite) {
+  EXPECT_EQ(end(init().producer, true).error, kInvalidTxnState);
+  ASSERT_EQ(log_.size(), 2U);
+  EXPECT_EQ(log_[0].value, log_[1].value);
+}
+
 TEST_F(TransactionShardTest, AnAbortWithoutPartitionsBumpsTheEpoch) {
   EXPECT_EQ(end(init().producer, false).producer, producer(100, 1));
   EXPECT_EQ(state().state, kPrepareAbort);
