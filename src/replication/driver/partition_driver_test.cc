@@ -122,8 +122,10 @@ TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batc
   EXPECT_EQ(log_end_after(Offset(2), Offset(1)), Offset(3));
 }
 
-TEST(PartitionDriver, AfterARollbackAGapSetsOnlyACompactedLogAside) {
-  for (const bool compacted : {false, true}) {
+TEST(PartitionDriver, AfterARollbackOnlyAGapOfCompactionSetsALogAside) {
+  for (const auto& [compacted, committed] : {std::pair(false, 9), {true, 9}, {true, 1}}) {
+    const Offset high_watermark(committed);
+    const bool starts_over = compacted && committed > 1;
     BrokerBench b(4);
     b.options.log.cleanup_compact = compacted;
     b.host_topic("t", 1, BrokerId(2));
@@ -135,15 +137,15 @@ TEST(PartitionDriver, AfterARollbackAGapSetsOnlyACompactedLogAside) {
       b.on_partition("t", [&](Partition& partition, io::Task done) {
         partition.role().compaction().continuity().observe({LeaderEpoch(history * kEpochsPerHistory)});
         partition.follower().append_fetched(
-            {LeaderEpoch(0), partition.log().log_end(), records, records, Offset(9), Offset(0)},
+            {LeaderEpoch(0), partition.log().log_end(), records, records, high_watermark, Offset(0)},
             [done = std::move(done)](const auto& /*followed*/) mutable { done(); });
       });
     }
     const Log& log = b.partition("t")->log();
-    EXPECT_EQ(log.log_end(), Offset(compacted ? 0 : 6));
+    EXPECT_EQ(log.log_end(), Offset(starts_over ? 0 : 6));
     EXPECT_EQ(std::ranges::any_of(b.disk().files_below(log.directory()),
                                   [](const std::string& path) { return path.ends_with(".batches"); }),
-              compacted);
+              starts_over);
   }
 }
 
