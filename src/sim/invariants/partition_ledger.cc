@@ -110,6 +110,13 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
     commit(broker, sight, partition);
     sight.epoch = current;
   }
+  // One event can end a leader's sync, which commits, and then its term.
+  if (!opened && before.leads && !sight.leads &&
+      sight.high_watermark > std::max(before.high_watermark, committed_end())) {
+    const int32_t current = std::exchange(sight.epoch, before.epoch);
+    commit(broker, sight, partition);
+    sight.epoch = current;
+  }
   if (!sight.leads && sight.high_watermark != before.high_watermark)
     check_follower_shows_committed(broker, sight);
   return true;
