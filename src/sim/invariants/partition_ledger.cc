@@ -103,20 +103,19 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   check_leader(broker, before, sight, partition);
   const auto& leader = partition.leader();
   const bool commits_alone = leader && leader->isr().size() == 1 && leader->has_min_isr();
+  const auto commit_in = [&](int32_t ended_epoch) {
+    const int32_t current = std::exchange(sight.epoch, ended_epoch);
+    commit(broker, sight, partition);
+    sight.epoch = current;
+  };
   // A crash within an event hides what that event has committed. From now on, those records must survive too.
   if (const int32_t epoch = std::exchange(sight.committed_alone_in, commits_alone ? sight.epoch : -1);
-      opened && epoch >= 0 && epoch == leaders_.rbegin()->first && sight.high_watermark > committed_end()) {
-    const int32_t current = std::exchange(sight.epoch, epoch);
-    commit(broker, sight, partition);
-    sight.epoch = current;
-  }
+      opened && epoch >= 0 && epoch == leaders_.rbegin()->first && sight.high_watermark > committed_end())
+    commit_in(epoch);
   // One event can end a leader's sync, which commits, and then its term.
   if (!opened && before.leads && !sight.leads &&
-      sight.high_watermark > std::max(before.high_watermark, committed_end())) {
-    const int32_t current = std::exchange(sight.epoch, before.epoch);
-    commit(broker, sight, partition);
-    sight.epoch = current;
-  }
+      sight.high_watermark > std::max(before.high_watermark, committed_end()))
+    commit_in(before.epoch);
   if (!sight.leads && sight.high_watermark != before.high_watermark)
     check_follower_shows_committed(broker, sight);
   return true;
