@@ -14,7 +14,7 @@
 namespace moldau {
 namespace {
 
-// No commit waits for this sync. Until then, the page cache covers a crash of the process.
+// For changes that no acknowledgement depends on. Until then, the page cache covers a crash of the process.
 constexpr Duration kFlushedEndSyncDelay = std::chrono::seconds(1);
 constexpr Duration kReopenRetry = std::chrono::milliseconds(200);
 
@@ -240,19 +240,30 @@ void RaftLog::on_flushed(const Status& status) {
                         "retrying the sync of the metadata log in 1 s: " + status.error().message);
     return;
   }
-  durable_ = std::max(durable_, log().recovery_point());
-  note_flushed_end();
+  const Offset end = std::max(durable_, log().recovery_point());
+  note_flushed_end(end);
+  if (!shares_the_vote()) return on_durable(end);
+  // WitnessedBeforeAcknowledged. As a task of the log, it ends before any truncation.
+  owner_->run([flushed = flushed_] { flushed.sync(); }, [this, end] { on_durable(end); });
+}
+
+bool RaftLog::shares_the_vote() const {
+  return core_.quorum.is_voter() && core_.quorum.voters().nodes().size() > 1;
+}
+
+void RaftLog::on_durable(Offset end) {
+  durable_ = std::max(durable_, end);
   core_.enter([this] {
     core_.quorum.on_durable(durable_);
     events_.on_durable();
   });
 }
 
-void RaftLog::note_flushed_end() {
+void RaftLog::note_flushed_end(Offset end) {
   const auto epoch =
-      durable_ == end_.offset ? end_.epoch : log().leader_epochs().epoch_for_offset(durable_ - int64_t{1});
-  if (!epoch || is_up_to_date(flushed_end(), {durable_, *epoch})) return;
-  flushed_.set({durable_, *epoch});
+      end == end_.offset ? end_.epoch : log().leader_epochs().epoch_for_offset(end - int64_t{1});
+  if (!epoch || is_up_to_date(flushed_end(), {end, *epoch})) return;
+  flushed_.set({end, *epoch});
   sync_flushed_end_later();
 }
 
@@ -291,7 +302,7 @@ void RaftLog::run_truncation(LogOwner::Operation operation, io::Task then) {
                          owner_->release();
                          if (core_.ended()) return;
                          then();
-                         note_flushed_end();
+                         note_flushed_end(durable_);
                          owner_->flush();
                          events_.on_released();
                          core_.resume_input();
@@ -562,7 +573,7 @@ void RaftLog::run_reopen(FileRepair repair, io::Task done) {
 
 void RaftLog::forget_lost_records() {
   flushed_.set({});
-  note_flushed_end();
+  note_flushed_end(durable_);
   on_log_end();
 }
 

@@ -3,6 +3,10 @@
 //
 // Retention is Kafka's: the oldest snapshot and the log before the next one are deleted while that snapshot is older than
 // metadata.max.retention.ms, or all together are larger than metadata.max.retention.bytes. The newest snapshot always stays.
+//
+// Invariant
+//   WitnessedBeforeAcknowledged  one of several voters counts records as durable only once FlushedEnd durably says so too. If it loses
+//                                a segment or its end, it knows that, and helps to elect no log that lacks them
 #pragma once
 #include <deque>
 #include <functional>
@@ -123,7 +127,7 @@ class RaftLog {
   void own(std::unique_ptr<Log> log);
   void report(const ports::Damage& damage);
   void run_reopen(FileRepair repair, io::Task done);
-  void note_flushed_end();
+  void note_flushed_end(Offset end);
   void set_committed_end(const CommittedEnd& committed);
   void sync_flushed_end_later();
   void on_log_end();
@@ -131,6 +135,8 @@ class RaftLog {
   void update_voters();
   void flush_soon();
   void on_flushed(const Status& status);
+  bool shares_the_vote() const;
+  void on_durable(Offset end);
   void acquire(io::Task input);
   void run_truncation(LogOwner::Operation operation, io::Task then);
 

@@ -180,6 +180,28 @@ TEST(MetadataRepairTest, DamagedVoterElectsNoLogThatLacksWhatItAcknowledged) {
   }
 }
 
+TEST(MetadataRepairTest, AVoterThatLosesItsTailWithThePowerElectsNoShorterLog) {
+  for (uint64_t seed = 1; seed <= 20 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    DamagedQuorum q(seed, 3);
+    const int leader = q.leader();
+    const int behind = (leader % 3) + 1;
+    const int follower = (behind % 3) + 1;
+    const int victim = seed <= 10 ? leader : follower;
+    const size_t common = q.batches(behind).size();
+    q.world().crash(q.node(behind), sim::Crash::kProcessKill);
+    q.node(leader).post([&] { q.process(leader).set_goal(60); });
+    ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 60; }, 10s));
+    for (const int number : {leader, follower}) q.world().crash(q.node(number), sim::Crash::kPowerLoss);
+    const auto lost = q.batches(victim)[common];
+    ASSERT_TRUE(
+        q.node(victim).disk().open(lost.path, io::OpenMode::kCreate).value()->truncate(lost.position));
+    for (const int number : {behind, victim}) q.world().start(q.node(number));
+    EXPECT_FALSE(q.world().run_until([&] { return q.leader() != 0; }, 20s));
+    q.expect_healed();
+  }
+}
+
 TEST(MetadataRepairTest, VotersWithoutALeaderFetchASnapshotFromEachOther) {
   for (uint64_t seed = 1; seed <= 10 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
