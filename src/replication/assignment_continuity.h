@@ -7,6 +7,9 @@
 //   NoGapAfterAbsence   such a log continues only without gaps until it is in sync: a gap may hide a tombstone or a marker.
 //                       The same holds for a log that a start could not prove to be current, such as one on a disk that returns,
 //                       and for one from before a rollback of the metadata, which may have undone its removal
+//   WatchedGapsAreSafe  compaction waits for a replica from its first fetch in a leader epoch. So a gap in what that leader has
+//                       appended and committed since hides nothing. Mirrors append gaps, and the leader may already count this
+//                       replica as in sync, so it must not start over for them
 #pragma once
 #include <utility>
 
@@ -43,12 +46,30 @@ class AssignmentContinuity {
   bool predates_rollback(LeaderEpoch last_of_log) const {
     return history_number(last_.leader_epoch) > history_number(last_of_log);
   }
+  struct Response {
+    LeaderEpoch epoch;  // of the leader
+    Offset high_watermark;
+    OffsetAndEpoch own_end;
+    OffsetAndEpoch first_batch;  // its base offset; kNoLeaderEpoch if there is none
+  };
+  void on_response(const Response& response) {
+    if (watched_from_.epoch != response.epoch && response.high_watermark >= Offset(0))
+      watched_from_ = {response.high_watermark, response.epoch};
+  }
+  // WatchedGapsAreSafe. A leader's high watermark may be below what was compacted in earlier epochs.
+  bool has_watched(const Response& response) const {
+    const Offset from = response.own_end.offset;
+    if (watched_from_.epoch != response.epoch || from < watched_from_.offset) return false;
+    return response.own_end.epoch == response.epoch ||
+           response.first_batch == OffsetAndEpoch{from, response.epoch};
+  }
   bool in_doubt() const { return in_doubt_; }
   bool has_unchecked_tail() const { return has_unchecked_tail_; }
   bool take_unchecked_tail() { return std::exchange(has_unchecked_tail_, false); }
 
  private:
   Standing last_;
+  OffsetAndEpoch watched_from_{Offset(0), kNoLeaderEpoch};  // the first high watermark of that leader
   bool in_doubt_ = false;
   bool was_empty_ = false;
   bool has_unchecked_tail_ = false;

@@ -59,5 +59,23 @@ TEST(AssignmentContinuity, ARollbackOfTheMetadataMayHaveUndoneARemoval) {
   EXPECT_FALSE(continuity.may_be_outdated()) << "it copies the log only once";
 }
 
+TEST(AssignmentContinuity, OnlyGapsSinceTheFirstFetchOfAnEpochAreSafe) {
+  AssignmentContinuity continuity;
+  const auto at = [](int64_t offset, int32_t epoch) {
+    return OffsetAndEpoch{Offset(offset), LeaderEpoch(epoch)};
+  };
+  const auto is_safe = [&](OffsetAndEpoch leader, OffsetAndEpoch own_end, OffsetAndEpoch first_batch) {
+    const AssignmentContinuity::Response response{leader.epoch, leader.offset, own_end, first_batch};
+    continuity.on_response(response);
+    return continuity.has_watched(response);
+  };
+  EXPECT_FALSE(is_safe(at(10, 2), at(9, 2), at(12, 2)));
+  EXPECT_TRUE(is_safe(at(20, 2), at(10, 2), at(12, 2)));  // a quorum has committed without this replica
+  EXPECT_FALSE(is_safe(at(30, 3), at(20, 2), at(20, 3)));
+  EXPECT_FALSE(is_safe(at(30, 3), at(30, 2), at(32, 2)));
+  EXPECT_FALSE(is_safe(at(40, 3), at(30, 2), at(32, 3)));
+  EXPECT_TRUE(is_safe(at(40, 3), at(30, 2), at(30, 3)));
+}
+
 }  // namespace
 }  // namespace moldau

@@ -161,7 +161,8 @@ TEST(PartitionDriver, AFollowerWithOnlyRemoteRecordsDoesNotStartOver) {
     EXPECT_TRUE(partition.log().is_remote(Offset(0)));
     CoordinatedCompaction& compaction = partition.role().compaction();
     compaction.continuity().observe({LeaderEpoch(3), PartitionEpoch(9), true});
-    EXPECT_FALSE(compaction.must_start_over(partition.log(), as_bytes(after_gap.build()), true));
+    EXPECT_FALSE(compaction.must_start_over(partition.log(), as_bytes(after_gap.build()),
+                                            {Offset(9), LeaderEpoch(3)}, true));
     done();
   });
 }

@@ -27,6 +27,12 @@ bool skips_offsets(Bytes batches, Offset expected) {
   return false;
 }
 
+OffsetAndEpoch first_batch_of(Bytes batches) {
+  const NextBatch first = BatchWalk(batches, CrcCheck::kTrust).next();
+  if (first.what != BatchFound::kBatch) return {Offset(-1), kNoLeaderEpoch};
+  return {first.header().base_offset(), first.header().leader_epoch()};
+}
+
 }  // namespace
 
 void CoordinatedCompaction::begin_epoch(BrokerId leader) {
@@ -58,9 +64,17 @@ Offset CoordinatedCompaction::report(const Log& log) const {
   return leader && leader->has_safety_version ? cleaned_offset_of(log) : Offset(-1);
 }
 
-bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, bool may_be_outdated) {
+bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader,
+                                            bool may_be_outdated) {
   if (log.log_end() == log.local_start()) continuity_.on_empty_log();
   const auto last_epoch = log.leader_epochs().latest();
+  const AssignmentContinuity::Response response{
+      leader.epoch,
+      leader.offset,
+      {log.log_end(), last_epoch ? last_epoch->epoch : kNoLeaderEpoch},
+      first_batch_of(batches)};
+  continuity_.on_response(response);
+  if (continuity_.has_watched(response)) return false;
   may_be_outdated |= (log.options().cleanup_compact || log.cleaned_to()) && last_epoch &&
                      continuity_.predates_rollback(last_epoch->epoch);
   return (continuity_.in_doubt() || (may_be_outdated && continuity_.may_be_outdated())) &&

@@ -31,7 +31,8 @@ class CoordinatedCompaction {
   Offset report(const Log& log) const;  // -1: none is sent
   void on_leader_bound(Offset bound) { bound_.on_leader_bound(bound); }
   // True if the log must be copied again instead of continuing with these whole batches (NoGapAfterAbsence).
-  bool must_start_over(const Log& log, Bytes batches, bool may_be_outdated);
+  // `leader`: its high watermark and its epoch.
+  bool must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader, bool may_be_outdated);
 
   RemovalLimit begin_round(const Log& log);
   // `held`: expired tombstones and markers that the round had to keep.

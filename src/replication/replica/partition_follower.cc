@@ -44,16 +44,6 @@ bool has_only_markers(Bytes batches) {
   return true;
 }
 
-// Gaps in such records are those of a mirror's source, and not the leader's compaction. The leader may already count this replica as
-// in sync. Its high watermark proves this only for records of its own epoch.
-bool was_never_committed(const PartitionFollower::Fetched& fetched, const LogPosition& own) {
-  if (fetched.records.empty() || is_legacy(fetched.records) || fetched.high_watermark > fetched.offset)
-    return false;
-  const BatchHeader first(fetched.records.data());
-  return own.last_epoch == fetched.epoch ||
-         (first.leader_epoch() == fetched.epoch && first.base_offset() == fetched.offset);
-}
-
 }  // namespace
 
 LogPosition PartitionFollower::position() const {
@@ -115,8 +105,8 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
   if (whole->empty() && !fetched.records.empty())  // KIP-74
     return reject(fetched.offset, "the first batch is incomplete", std::move(done));
   fetched.records = *whole;
-  if (role_.compaction().must_start_over(log(), *whole, role_.may_be_outdated()) &&
-      !was_never_committed(fetched, position())) {
+  if (role_.compaction().must_start_over(log(), *whole, {fetched.high_watermark, fetched.epoch},
+                                         role_.may_be_outdated())) {
     host_.logger.warn("replication", fmt::format("{}: copying the log again: it may be an outdated copy, and "
                                                  "the leader has compacted beyond its end, offset {}",
                                                  owner_.name(), log().log_end().value));
