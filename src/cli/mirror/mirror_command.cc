@@ -87,6 +87,26 @@ Status change_mirror(Session& session, const MirrorScope& scope, std::string_vie
                              action == "pause" ? mirror::State::kPaused : mirror::State::kMirroring);
 }
 
+// Succeeds only if the partitions have passed the check.
+Status recover_mirror(Session& session, const MirrorScope& scope) {
+  TRY(change_mirror(session, scope, "recover"));
+  TRY(await_mirror(session.cluster, scope, std::chrono::seconds(30), [](const MirrorStatus& now) {
+    Result<std::string> awaited;
+    now.for_each_partition(
+        [&](const mirror::DescribedTopic& topic, const mirror::DescribedPartition& partition) {
+          if (!awaited || topic.state != mirror::state_name(mirror::State::kMirroring)) return;
+          const std::string name = fmt::format("{}-{}", topic.name, partition.partition_index);
+          if (!partition.failure.empty())
+            awaited = fail(ErrorCode::kPolicyViolation,
+                           fmt::format("{} has failed again: {}", name, partition.failure));
+          else if (!partition.is_connected)
+            awaited = "the check of " + name;
+        });
+    return awaited;
+  }));
+  return {};
+}
+
 CLI::App& add_mirror_name(CLI::App& app, std::string& name) {
   app.add_option("NAME", name, "the mirror; brokers read its source from NAME.properties")->required();
   return app;
@@ -147,7 +167,7 @@ void add_mirror_changes(CommandLine& line) {
       [o](Session& s) { return change_mirror(s, o->scope, "pause"); });
   add("resume", "continue after a pause", [o](Session& s) { return change_mirror(s, o->scope, "resume"); });
   CLI::App* recover = add("recover", "check failed partitions again", [o, recopy](Session& s) {
-    return *recopy ? recopy_topics(s, *o) : change_mirror(s, o->scope, "recover");
+    return *recopy ? recopy_topics(s, *o) : recover_mirror(s, o->scope);
   });
   recover->add_flag("--recopy", *recopy, "delete the named topics here, and copy them again");
   CLI::App* promote =

@@ -54,7 +54,9 @@ def test_a_contradiction_fails_its_partition_and_deletes_nothing(context):
     assert int(metrics(mirror.target)['moldau_mirror_partitions{mirror="old",state="FAILED"}']) == len(changes)
 
     source.replace(damaged=three().add(b"d"))
-    mirror.run("recover")
+    mirror.run("recover", "damaged")
+    mirror.run("recover", code=1)
+    assert "has failed again" in mirror.stderr
     mirror.partition("damaged", high_watermark=4)
     mirror.partition("replaced", state="FAILED")
     assert "--yes" in mirror.run("recover", "replaced", "--recopy", code=1)
@@ -106,7 +108,7 @@ def test_a_gap_that_may_hide_a_tombstone_or_a_marker_fails(context):
     assert mirror.partition("timely", high_watermark=10)["note"] == ""
     source.logs["late"].configs = {**COMPACTED, "delete.retention.ms": "424242"}
     mirror.until(lambda _: "424242" in str(moldau_json(mirror.target, "config describe topic late")))
-    mirror.run("recover")
+    mirror.run("recover", code=1)
     mirror.partition("late", "delete.retention.ms=1", state="FAILED", high_watermark=3)
 
 
