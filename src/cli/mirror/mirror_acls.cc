@@ -71,6 +71,10 @@ Status compare_acls_with(Session& session, Cluster& source, const MirrorAclOptio
 }  // namespace
 
 Status compare_mirror_acls(Session& session, const MirrorAclOptions& options) {
+  if (options.remove)
+    TRY(confirm_mirror_change(
+        session, options.yes,
+        "This removes the ACLs that the source lacks, also those for topics that are not mirrored."));
   TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, {options.name, {}}));
   return with_mirror_source(session, status, options.source,
                             [&](Cluster& source) { return compare_acls_with(session, source, options); });

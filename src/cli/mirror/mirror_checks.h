@@ -8,7 +8,7 @@ Status verify_mirror(Session& session, const MirrorScope& scope, const std::stri
 
 struct MirrorAclOptions {
   std::string name, source;
-  bool apply = false, remove = false;
+  bool apply = false, remove = false, yes = false;
 };
 Status compare_mirror_acls(Session& session, const MirrorAclOptions& options);
 

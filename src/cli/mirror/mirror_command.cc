@@ -209,6 +209,7 @@ void add_mirror_views(CommandLine& line) {
   add_mirror_source(add_mirror_name(acls, options->name), options->source);
   CLI::Option* apply = acls.add_flag("--apply", options->apply, "add the ACLs that only the source has");
   acls.add_flag("--remove", options->remove, "also remove those that the source lacks")->needs(apply);
+  acls.add_flag("-y,--yes", options->yes, "do not ask");
 }
 
 void add_mirror_actions(CommandLine& line) {

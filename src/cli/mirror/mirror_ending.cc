@@ -18,11 +18,6 @@ using mirror::State;
 
 constexpr Duration kQuietSource = std::chrono::seconds(1);
 
-Status confirm_ending(Session& session, const MirrorEnding& options, const std::string& effect) {
-  if (options.yes || (session.interactive && session.confirm(effect + " Continue?"))) return {};
-  return fail(ErrorCode::kPolicyViolation, effect + " Nothing was changed; --yes confirms it.");
-}
-
 Result<MirrorStatus> stop_and_wait(Session& session, const MirrorEnding& options) {
   TRY(alter_mirror(session.cluster, options.scope, "stop"));
   return await_mirror(
@@ -234,8 +229,8 @@ Status promote_mirror(Session& session, const MirrorEnding& options) {
 
 Status stop_mirror(Session& session, const MirrorEnding& options) {
   TRY(mirror_status(session.cluster, options.scope));
-  TRY(confirm_ending(session, options,
-                     "This ends the copy for good, without the records that have not arrived yet."));
+  TRY(confirm_mirror_change(session, options.yes,
+                            "This ends the copy for good, without the records that have not arrived yet."));
   TRY_ASSIGN(MirrorStatus before, mirror_status(session.cluster, options.scope));
   before.set_stopped_aside();
   const auto groups = read_group_facts(session.cluster, before);
@@ -263,8 +258,8 @@ Status stop_mirror(Session& session, const MirrorEnding& options) {
 
 Status recopy_topics(Session& session, const MirrorEnding& options) {
   if (options.scope.topics.empty()) return invalid_request("--recopy needs the names of the topics");
-  TRY(confirm_ending(session, options,
-                     "This deletes the copies here, also the records that the source no longer has."));
+  TRY(confirm_mirror_change(session, options.yes,
+                            "This deletes the copies here, also the records that the source no longer has."));
   TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, options.scope));
   TRY(with_mirror_source(session, status, options.source,
                          [&](Cluster& source) { return check_recopy(source, status); }));

@@ -119,6 +119,11 @@ Status alter_mirror(Cluster& cluster, const MirrorScope& scope, std::string_view
   return std::unexpected(answer_error(scope.name, reply->error_code, reply->error_message));
 }
 
+Status confirm_mirror_change(Session& session, bool yes, const std::string& effect) {
+  if (yes || (session.interactive && session.confirm(effect + " Continue?"))) return {};
+  return fail(ErrorCode::kPolicyViolation, effect + " Nothing was changed; --yes confirms it.");
+}
+
 Result<MirrorStatus> await_mirror(Cluster& cluster, const MirrorScope& scope, Duration limit,
                                   const std::function<Result<std::string>(const MirrorStatus&)>& awaited) {
   const Instant began = cluster.wire().now();

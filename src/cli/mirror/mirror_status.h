@@ -49,6 +49,8 @@ Result<MirrorStatus> mirror_status(Cluster& cluster, const MirrorScope& scope, b
 Result<std::string> probe_mirror_source(Cluster& cluster, const std::string& name);
 Status alter_mirror(Cluster& cluster, const MirrorScope& scope, std::string_view action,
                     const config::Properties& settings = {});
+// Asks on a terminal, unless `yes` is set.
+Status confirm_mirror_change(Session& session, bool yes, const std::string& effect);
 
 // `awaited` returns what is still missing, or an empty text.
 Result<MirrorStatus> await_mirror(Cluster& cluster, const MirrorScope& scope, Duration limit,

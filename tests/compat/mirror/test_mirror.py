@@ -198,7 +198,8 @@ def test_a_secured_source_with_read_rights_and_a_rotated_password(context):
     moldau_json(mirror.target, "acl add --allow-principal User:revoked --topic t --operation Read")
     shown = mirror.run("acls")
     assert shown["missing_users"] == ["reader"] and [row["change"] for row in shown["acls"]] == ["remove", "add"]
-    mirror.run("acls", "--apply", "--remove")
+    assert "--yes" in mirror.run("acls", "--apply", "--remove", code=1)
+    mirror.run("acls", "--apply", "--remove", "--yes")
     assert [row["principal"] for row in moldau_json(mirror.target, "acl list")] == ["User:reader"]
 
 
