@@ -240,15 +240,38 @@ void RaftLog::on_flushed(const Status& status) {
                         "retrying the sync of the metadata log in 1 s: " + status.error().message);
     return;
   }
+  witness_flush();
+}
+
+// WitnessedBeforeAcknowledged. The sync is a task of the log, so it ends before any truncation.
+void RaftLog::witness_flush() {
   const Offset end = std::max(durable_, log().recovery_point());
   note_flushed_end(end);
   if (!shares_the_vote()) return on_durable(end);
-  // WitnessedBeforeAcknowledged. As a task of the log, it ends before any truncation.
-  owner_->run([flushed = flushed_] { flushed.sync(); }, [this, end] { on_durable(end); });
+  owner_->call(
+      [flushed = flushed_] { return flushed.sync(); },
+      [this, end](const Status& synced) { synced ? on_durable(end) : witness_again(synced.error()); });
 }
 
+// Opens the file again, because a full disk may have prevented its creation.
+void RaftLog::witness_again(const Error& error) {
+  core_.retry_or_fault(error, [this, error] {
+    if (!available()) return witness_again(error);
+    owner_->call([&files = core_.runtime.files(),
+                  directory = directory_] { return FlushedEnd::open(files, directory); },
+                 [this](io::IoResult<FlushedEnd> opened) {
+                   if (!opened) return witness_again(std::move(opened).error().to_error());
+                   opened->set(flushed_end());
+                   flushed_ = *std::move(opened);
+                   witness_flush();
+                 });
+  });
+}
+
+// The leader may make any controller a voter, and then counts the offset of its last fetch.
 bool RaftLog::shares_the_vote() const {
-  return core_.quorum.is_voter() && core_.quorum.voters().nodes().size() > 1;
+  if (!core_.quorum.is_voter()) return !core_.options.own_endpoints.empty();
+  return core_.quorum.voters().nodes().size() > 1;
 }
 
 void RaftLog::on_durable(Offset end) {
@@ -259,11 +282,16 @@ void RaftLog::on_durable(Offset end) {
   });
 }
 
+// Offset 0 if the log does not know the epoch there.
+OffsetAndEpoch RaftLog::with_epoch(Offset end) const {
+  if (end == end_.offset) return end_;
+  const auto epoch = log().leader_epochs().epoch_for_offset(end - int64_t{1});
+  return epoch ? OffsetAndEpoch{end, *epoch} : OffsetAndEpoch{};
+}
+
 void RaftLog::note_flushed_end(Offset end) {
-  const auto epoch =
-      end == end_.offset ? end_.epoch : log().leader_epochs().epoch_for_offset(end - int64_t{1});
-  if (!epoch || is_up_to_date(flushed_end(), {end, *epoch})) return;
-  flushed_.set({end, *epoch});
+  if (is_up_to_date(flushed_end(), with_epoch(end))) return;
+  flushed_.set(with_epoch(end));
   sync_flushed_end_later();
 }
 
@@ -271,8 +299,7 @@ void RaftLog::sync_flushed_end_later() {
   if (flushed_sync_) return;
   flushed_sync_ = core_.lane.after(kFlushedEndSyncDelay, [this] {
     flushed_sync_.cancel();
-    if (!core_.ended())
-      core_.in_pool([flushed = flushed_] { return flushed.sync(), Status(); }, [](const Status&) {});
+    if (!core_.ended()) core_.in_pool([flushed = flushed_] { return flushed.sync(); }, [](const Status&) {});
   });
 }
 
@@ -287,12 +314,13 @@ void RaftLog::acquire(io::Task input) {
 }
 
 // Other inputs wait until `then` has brought the derived state in line with the log.
-void RaftLog::run_truncation(LogOwner::Operation operation, io::Task then) {
+void RaftLog::run_truncation(const OffsetAndEpoch& new_end, LogOwner::Operation operation, io::Task then) {
   core_.suspend_input();
   start_while_detached_ = start();
-  if (!lacks_records()) flushed_.set({});  // or a crash would make the truncation look like damage
+  // Otherwise a crash would make the truncation look like damage.
+  if (!lacks_records() && is_up_to_date(flushed_end(), new_end)) flushed_.set(new_end);
   auto synced_first = [flushed = flushed_, operation = std::move(operation)](Log& log, WallMs now) mutable {
-    flushed.sync();
+    (void)flushed.sync();
     return operation(log, now);
   };
   owner_->run_detached(std::move(synced_first), LogOwner::RetryOn::kAnyShortage,
@@ -323,16 +351,17 @@ void RaftLog::truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging) {
               fmt::format("truncating the metadata log to offset {}: it diverges from the leader's log "
                           "(epoch {})",
                           to.value, epoch.value));
-    run_truncation([to](Log& log, WallMs now) { return log.truncate_to(to, now); },
-                   [this] {
-                     on_log_end();  // below `to`, if that was inside a batch
-                     while (!appended_.empty() && appended_.back().base >= end_.offset) appended_.pop_back();
-                     history_.truncate_to(end_.offset);
-                     update_voters();
-                     durable_ = std::min(durable_, end_.offset);
-                     core_.quorum.on_durable(durable_);
-                     events_.on_diverged();
-                   });
+    run_truncation(
+        with_epoch(to), [to](Log& log, WallMs now) { return log.truncate_to(to, now); },
+        [this] {
+          on_log_end();  // below `to`, if that was inside a batch
+          while (!appended_.empty() && appended_.back().base >= end_.offset) appended_.pop_back();
+          history_.truncate_to(end_.offset);
+          update_voters();
+          durable_ = std::min(durable_, end_.offset);
+          core_.quorum.on_durable(durable_);
+          events_.on_diverged();
+        });
   });
 }
 
@@ -354,9 +383,10 @@ void RaftLog::restart_after(LeaderEpoch epoch, const SnapshotInfo& snapshot, io:
     core_.quorum.on_durable(durable_);
     core_.quorum.on_committed(epoch, start);
   };
-  acquire([this, start, install = std::move(install)]() mutable {
-    run_truncation([start](Log& log, WallMs now) { return log.truncate_fully_and_start_at(start, now); },
-                   std::move(install));
+  acquire([this, id = snapshot.id, install = std::move(install)]() mutable {
+    run_truncation(
+        id, [id](Log& log, WallMs now) { return log.truncate_fully_and_start_at(id.offset, now); },
+        std::move(install));
   });
 }
 
@@ -572,8 +602,8 @@ void RaftLog::run_reopen(FileRepair repair, io::Task done) {
 }
 
 void RaftLog::forget_lost_records() {
-  flushed_.set({});
-  note_flushed_end(durable_);
+  flushed_.set(with_epoch(std::max(durable_, log().recovery_point())));
+  sync_flushed_end_later();
   on_log_end();
 }
 
@@ -590,7 +620,7 @@ void RaftLog::close(io::Task done) {
           core_.lane,
           [log = owner_->take(), flushed = flushed_, now = core_.wall_ms()] {
             (void)log->close(now);
-            flushed.sync();
+            (void)flushed.sync();
           },
           core_.guard(std::move(done)));
     });

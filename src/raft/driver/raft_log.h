@@ -135,10 +135,13 @@ class RaftLog {
   void update_voters();
   void flush_soon();
   void on_flushed(const Status& status);
+  OffsetAndEpoch with_epoch(Offset end) const;
+  void witness_flush();
+  void witness_again(const Error& error);
   bool shares_the_vote() const;
   void on_durable(Offset end);
   void acquire(io::Task input);
-  void run_truncation(LogOwner::Operation operation, io::Task then);
+  void run_truncation(const OffsetAndEpoch& new_end, LogOwner::Operation operation, io::Task then);
 
   std::optional<OffsetAndEpoch> first_snapshot_to_keep() const;
   void delete_segments(Offset start, Offset delivered);

@@ -66,6 +66,7 @@ io::IoResult<FlushedEnd> FlushedEnd::open(io::FileSystem& files, const std::stri
   auto file = files.open(flushed_end_path(directory), io::OpenMode::kCreate);
   if (!file && file.error().kind != io::IoError::Kind::kNoSpace) return std::unexpected(file.error());
   opened.file_ = file.value_or(nullptr);
+  if (!file) opened.written_ = std::unexpected(file.error());
   if (opened.end_ == OffsetAndEpoch{}) TRY(files.sync_dir(directory));
   if (!stored || !opened.file_) return opened;
   CommittedEndBytes bytes{};
@@ -82,7 +83,7 @@ io::IoResult<FlushedEnd> FlushedEnd::open(io::FileSystem& files, const std::stri
 void FlushedEnd::set(const OffsetAndEpoch& end) {
   end_ = end;
   const FlushedEndBytes bytes = encode_flushed_end(end);
-  if (file_) (void)file_->write_at(0, Bytes(bytes));
+  if (file_) written_ = file_->write_at(0, Bytes(bytes));
 }
 
 void FlushedEnd::write_committed(const OffsetAndEpoch& end, bool disputed) {
@@ -90,8 +91,10 @@ void FlushedEnd::write_committed(const OffsetAndEpoch& end, bool disputed) {
   if (file_) (void)file_->write_at(kCommittedPartAt, Bytes(bytes));
 }
 
-void FlushedEnd::sync() const {
-  if (file_) (void)file_->sync();
+Status FlushedEnd::sync() const {
+  io::IoStatus synced = file_ ? file_->sync() : io::IoStatus();
+  if (synced) synced = written_;
+  return synced ? Status() : std::unexpected(std::move(synced).error().to_error());
 }
 
 }  // namespace moldau

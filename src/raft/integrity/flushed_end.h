@@ -31,19 +31,20 @@ class FlushedEnd {
   static io::IoResult<FlushedEnd> open(io::FileSystem& files, const std::string& directory);
 
   const OffsetAndEpoch& get() const { return end_; }
-  // Writes to the page cache. A failure leaves an outdated file, so it is no error.
+  // Writes to the page cache. sync() reports a failure.
   void set(const OffsetAndEpoch& end);
   // As the file had them when it was opened. A part that is missing or not intact counts as offset 0.
   const OffsetAndEpoch& committed_at_open() const { return committed_at_open_; }
   bool disputed_at_open() const { return disputed_at_open_; }
-  // Writes as set() does.
+  // Writes to the page cache. A failure leaves an outdated value, so it is no error.
   void write_committed(const OffsetAndEpoch& end, bool disputed);
   // Blocking: call it on a copy.
-  void sync() const;
+  Status sync() const;
 
  private:
   std::shared_ptr<io::File> file_;
   OffsetAndEpoch end_;
+  io::IoStatus written_;
   OffsetAndEpoch committed_at_open_;
   bool disputed_at_open_ = false;
 };

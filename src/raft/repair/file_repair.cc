@@ -126,7 +126,7 @@ ports::Damage surveyed_damage(const FileSurvey& survey) {
 io::IoStatus preserve_lost_end(io::FileSystem& files, const std::string& directory,
                                const FileSurvey& survey) {
   TRY_ASSIGN(const FlushedEnd stored, FlushedEnd::open(files, directory));
-  stored.sync();
+  (void)stored.sync();
   if (stored.get() != survey.flushed_end) TRY(replace_flushed_end(files, directory, survey.flushed_end));
   return write_salvage(files, directory, std::span(survey.batches).subspan(survey.usable));
 }

@@ -202,6 +202,43 @@ TEST(MetadataRepairTest, AVoterThatLosesItsTailWithThePowerElectsNoShorterLog) {
   }
 }
 
+Offset synced_flushed_end(DamagedQuorum& q, int number) {
+  const auto disk = q.node(number).disk().after_power_loss(1, sim::Loss::kEverything);
+  return read_flushed_end(*disk, raft_directory("/data")).value().value_or(OffsetAndEpoch{}).offset;
+}
+
+TEST(MetadataRepairTest, ATruncationLowersTheFlushedEndNoFurtherThanTheLog) {
+  DamagedQuorum q(2, 3);
+  const int old = q.leader();
+  const std::array others{(old % 3) + 1, ((old + 1) % 3) + 1};
+  const Offset committed = synced_flushed_end(q, old);
+  for (const int number : others) q.world().crash(q.node(number), sim::Crash::kProcessKill);
+  q.node(old).post([&] { q.process(old).set_goal(60); });
+  ASSERT_TRUE(q.world().run_until([&] { return synced_flushed_end(q, old) > committed; }, 5s));
+  q.world().crash(q.node(old), sim::Crash::kProcessKill);
+  for (const int number : others) q.world().start(q.node(number));
+  ASSERT_TRUE(q.world().run_until([&] { return q.leader() != 0; }, 30s));
+  q.world().start(q.node(old));
+  EXPECT_FALSE(q.world().run_until([&] { return synced_flushed_end(q, old) < committed; }, 10s));
+  EXPECT_TRUE(q.intact());
+}
+
+TEST(MetadataRepairTest, AVoterAcknowledgesNothingWhileItCannotWriteTheFlushedEnd) {
+  DamagedQuorum q(2, 2);
+  const int leader = q.leader();
+  const size_t before = q.oracle.committed.size();
+  auto& disk = q.node(3 - leader).disk();
+  disk.inject({.call = sim::DiskCall::kWrite,
+               .path_part = "flushed-end",
+               .times = sim::kSticky,
+               .error = io::IoError::Kind::kNoSpace});
+  q.node(leader).post([&] { q.process(leader).set_goal(60); });
+  EXPECT_FALSE(q.world().run_until([&] { return q.oracle.committed.size() > before; }, 1s));
+  disk.clear_faults();
+  EXPECT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() > before; }, 10s));
+  EXPECT_EQ(q.oracle.faults, std::vector<std::string>());
+}
+
 TEST(MetadataRepairTest, VotersWithoutALeaderFetchASnapshotFromEachOther) {
   for (uint64_t seed = 1; seed <= 10 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
