@@ -11,7 +11,7 @@ from compat.tiered.support import EARLIEST, listed
 from harness.admin_port import metrics
 from harness.batches import TRANSACTIONAL, batch, record
 from harness.cluster import Cluster
-from harness.commands import moldau_json, reasons, receive
+from harness.commands import moldau, moldau_json, reasons, receive
 from harness.topics import replica_logs
 from harness.waiting import wait_until
 
@@ -128,6 +128,13 @@ def test_a_deleted_topic_and_a_lost_marker_fail_after_some_patience(context):
     mirror.partition("gone", "was deleted", state="FAILED")
     assert "in the source" in mirror.run("recover", "gone", "--recopy", "--yes", code=1)
     assert len(receive(mirror.target, "gone")) == 3
+
+
+@pytest.mark.full
+def test_health_reports_offsets_that_cannot_be_read(context):
+    source, mirror = mirrored(context, t=three())
+    source.listgroups = lambda _: {"error_code": 15}
+    mirror.until(lambda _: "does not copy all group offsets" in moldau(mirror.target, "cluster", "health", check=False).stdout, within=110)
 
 
 def test_old_formats_large_batches_and_wide_gaps_reach_all_replicas_and_survive_kills(context):

@@ -1,0 +1,51 @@
+"""docs/operate/mirror.md: mirrors after a restore of the metadata."""
+import shutil
+
+from compat.mirror.mirroring import Mirror, node, write
+from harness.broker import MOLDAU
+from harness.commands import moldau, receive
+from harness.processes import run
+from harness.raw_producer import RawProducer
+from harness.topics import create_on
+from harness.waiting import wait_until
+
+
+def backed_up(context):
+    source = node(context, "source")
+    create_on(source, "t", [1])
+    write(source, "t", b"theirs")
+    mirror = Mirror(context, source).create()
+    mirror.partition("t", high_watermark=1)
+    moldau(mirror.target, "metadata", "backup", context.folder / "backup")
+    return source, mirror
+
+
+def restore(context, target):
+    target.stop()
+    shutil.rmtree(target.data / "__cluster_metadata-0")
+    run([MOLDAU, "metadata", "restore", context.folder / "backup", "--config", target.write_properties()], check=True)
+    target.start()
+
+
+def test_a_promoted_topic_is_neither_continued_nor_copied_again(context):
+    source, mirror = backed_up(context)
+    mirror.run("promote")
+    write(mirror.target, "t", b"ours")
+    write(source, "t", b"late", b"later", b"latest")
+    restore(context, mirror.target)
+    mirror.partition("t", "the metadata has lost that")
+    assert "written here" in mirror.run("recover", "t", "--recopy", "--yes", code=1)
+    assert mirror.run("stop", "--yes")[0]["stop_offset"] == 1
+    assert receive(mirror.target, "t") == ["0 theirs", "2 ours"]
+
+
+def test_the_transactions_of_a_topic_that_the_backup_lacks_can_be_aborted(context):
+    source, mirror = backed_up(context)
+    create_on(source, "new", [1])
+    RawProducer(source, "writer", "new").send(b"open")
+    mirror.partition("new", high_watermark=1)
+    restore(context, mirror.target)
+    abort = ("txn", "abort", "--topic", "new", "--partition", "0", "--start-offset", "0", "--yes")
+    wait_until(lambda: moldau(mirror.target, *abort, check=False).returncode == 0, 30, "the abort")
+    write(mirror.target, "new", b"ours")
+    assert receive(mirror.target, "new", "-X", "isolation.level=read_committed") == ["2 ours"]
