@@ -1,12 +1,11 @@
 """Runs QueueLoad.java, and checks what its share group and its Streams application have done with a topic's committed values."""
 from clients import clients
 from harness import ROOT, rdkafka
+from harness.commands import moldau
 from harness.processes import Process
-from harness.topics import alter_configs
 from harness.waiting import wait_until
 from kafka import kafka
 
-GROUP_RESOURCE = 32
 OUTPUT = "counts"
 
 
@@ -15,8 +14,7 @@ class QueueLoad:
 
     def __init__(self, context, cluster, topic, partitions):
         self.partitions, self.counts = partitions, []
-        settings = {"share.auto.offset.reset": "earliest", "share.isolation.level": "read_committed"}
-        alter_configs(cluster.brokers[1].port, "share", settings, GROUP_RESOURCE)
+        moldau(cluster, *"config alter group share --set share.auto.offset.reset=earliest --set share.isolation.level=read_committed".split())
         rdkafka.create(cluster, OUTPUT, replicas=3)
         self.reader = rdkafka.consumer(cluster, isolation_level="read_committed", log_level=0)
         self.reader.assign([rdkafka.library().TopicPartition(OUTPUT, 0, 0)])
