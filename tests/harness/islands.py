@@ -9,6 +9,7 @@ from . import disks, network, rdkafka
 from .cases import case
 from .cluster import Cluster, format_storage
 from .load import Load, verify
+from .loop_disks import LoopDisk
 from .rdkafka import watermarks
 from .waiting import wait_until
 
@@ -41,11 +42,13 @@ class Seen:
 
 
 class Islands(Cluster):
-    """Faults for a cluster in network namespaces. `only_brokers`: nodes beyond the three voters."""
+    """Faults for a cluster in network namespaces. `only_brokers`: nodes beyond the three voters. `file_systems`: one for each node."""
 
-    def __init__(self, context, only_brokers=0, **options):
+    def __init__(self, context, only_brokers=0, file_systems=(), **options):
         super().__init__(context, ["moldau"] * (NODES + only_brokers), None, PROPERTIES, only_brokers=only_brokers, namespaces=True, **options)
         self.stopped = set()
+        for number, kind in enumerate(file_systems, 1):
+            context.close_at_end(LoopDisk(self.nodes[number], kind, megabytes=2048))
 
     def start(self, numbers=None):
         super().start(numbers)
@@ -157,14 +160,14 @@ def read_records_are_there(islands, topic, reader):
         assert not gone, f"partition {partition}: {len(gone)} records that were read are gone, the first at offset {min(gone)}"
 
 
-def under_load(context, topic, disturb, partitions=3, **wishes):
+def under_load(context, topic, disturb, partitions=3, new_load=Load, **wishes):
     """`disturb(islands, topic, load)` while clients produce and read; then the history is checked. Returns check_history's line."""
     islands = Islands(context, **wishes).start()
     rdkafka.create(islands, topic, partitions, {"min.insync.replicas": "2"}, replicas=NODES)
     islands.in_sync(topic)
     # It looks for another leader within seconds: one that is cut off takes its records, and answers in vain.
-    load = Load(islands, topic, partitions, enable_idempotence=True, message_timeout_ms=120000, request_timeout_ms=3000,
-                socket_timeout_ms=5000, topic_metadata_refresh_interval_ms=1000, log_level=0)
+    load = new_load(islands, topic, partitions, enable_idempotence=True, message_timeout_ms=120000, request_timeout_ms=3000,
+                    socket_timeout_ms=5000, topic_metadata_refresh_interval_ms=1000, log_level=0)
     reader = Reader(islands, topic, partitions)
     try:
         load.wait_for(1000)
@@ -185,10 +188,10 @@ TOGETHER = ("cut", "cut both", "pause", "kill")
 ALONE = ("wipe", "full disk", "rolling restart")
 
 
-def one_round(islands, topic, load, choose, alone=()):
+def one_round(islands, topic, load, choose, alone=(), together=TOGETHER):
     """Something fails that `choose`, a Random, picks."""
     victim, other = choose.sample(sorted(islands.nodes), 2)
-    faults = [choose.choice(alone)] if alone and choose.random() < 0.5 else choose.sample(TOGETHER, choose.choice([1, 1, 2]))
+    faults = [choose.choice(alone)] if alone and choose.random() < 0.5 else choose.sample(together, choose.choice([1, 1, 2]))
     outlast(islands, topic, load, faults, victim, other)
 
 

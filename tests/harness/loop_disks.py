@@ -74,6 +74,13 @@ class LoopDisk:
                     if error.errno != errno.ENOSPC:
                         raise
 
+    @property
+    def is_full(self):
+        return self.free_bytes < shutil.disk_usage(self.folder).total / 8
+
+    def give_room(self):
+        (self.folder / "filler").unlink(missing_ok=True)
+
     def fail(self):
         """Nothing more reaches the image, and all writes fail. Not on btrfs."""
         assert self.folder.is_mount()

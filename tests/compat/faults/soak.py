@@ -5,7 +5,8 @@
 
 Each round: a one-way or mutual cut, a node stopped by SIGSTOP or killed, two of these at once, a wiped replica, a full disk, or
 a restart of each node in turn; the others go on, and all are in sync again before the next. The faults follow from the seed, their
-moments don't. Slower clients record their history, which the simulator's history checker then checks.
+moments don't. Slower clients record their history, which the simulator's history checker then checks. Transactions and every
+kind of group use a tiered topic. In the second half no process ends, and memory and descriptors must stay flat.
 """
 import pathlib
 import random
@@ -16,11 +17,26 @@ import time
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[2])
 from compat.faults.soak_history import RecordedClients  # noqa: E402
+from compat.faults.soak_usage import Usage  # noqa: E402
+from compat.migration import applications  # noqa: E402
+from compat.tiered import support  # noqa: E402
 from harness import rdkafka  # noqa: E402
 from harness.cases import Context  # noqa: E402
+from harness.commands import moldau  # noqa: E402
 from harness.islands import ALONE, NODES, one_round, under_load, why_not  # noqa: E402
+from harness.load import SteadyLoad  # noqa: E402
 
-RECORDED_TOPICS = {"ordinary": {}, "quorum": {"quorum.required.acks": "2"}}
+TIERED = support.TIERED | {"internal.segment.bytes": "30000"}
+RECORDED_TOPICS = {"ordinary": {}, "quorum": {"quorum.required.acks": "2"}, "tiered": TIERED}
+WITHOUT_RESTARTS = {"alone": ("full disk",), "together": ("cut", "cut both", "pause")}
+
+
+def node_properties(context):
+    support.bucket(context).chmod(0o777)  # the nodes run as nobody
+    properties = support.tier_properties(NODES) | {"rsm.config.storage.root": str(support.bucket(context)), "offsets.topic.num.partitions": "3"}
+    for topic in ("transaction.state.log", "share.coordinator.state.topic", "rlmm.config.remote.log.metadata.topic"):
+        properties |= {f"{topic}.replication.factor": str(NODES), f"{topic}.min.isr": "2", f"{topic}.num.partitions": "3"}
+    return properties
 
 
 def create_recorded_topics(islands):
@@ -34,6 +50,12 @@ def create_recorded_topics(islands):
     return [(name, partition) for name in RECORDED_TOPICS for partition in range(NODES)]
 
 
+def start_applications(context, islands):
+    rdkafka.create(islands, applications.TOPIC, applications.PARTITIONS, TIERED, replicas=NODES)
+    islands.in_sync(applications.TOPIC)
+    return applications.Applications(context, islands, applications.GROUPS, queues=True)
+
+
 def main(arguments):
     minutes, seed = float(arguments[0]) if arguments else 10, int(arguments[1]) if len(arguments) > 1 else 1
     problem = why_not(disk=True)
@@ -43,20 +65,30 @@ def main(arguments):
     print(f"soak: {minutes:g} minutes, seed {seed}", flush=True)
     choose, rounds, ends = random.Random(seed), 0, time.monotonic() + minutes * 60
     folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-soak-"))
+    folder.chmod(0o755)
 
     def disturb(islands, topic, load):
         nonlocal rounds
+        running, usage = start_applications(context, islands), Usage()
         with RecordedClients(islands, create_recorded_topics(islands)) as clients:
-            while time.monotonic() < ends:
+            while time.monotonic() < ends or not usage.has_enough:
                 rounds += 1
                 print(f"round {rounds}: {len(load.acknowledged)} acknowledged", flush=True)
-                one_round(islands, topic, load, choose, alone=ALONE)
-                for name in RECORDED_TOPICS:
-                    islands.in_sync(name)
+                is_second_half, holds_transaction = time.monotonic() > ends - minutes * 30, rounds % 3 == 0
+                if holds_transaction:
+                    running.open_transaction()
+                one_round(islands, topic, load, choose, **(WITHOUT_RESTARTS if is_second_half else {"alone": ALONE}))
+                moldau(islands, "cluster", "health", "--wait")
+                running.end_transaction(commit=rounds % 2 == 1) if holds_transaction else running.next_round()
+                if is_second_half:
+                    usage.sample(islands.nodes)
             print("history checker:", clients.check(folder / "history.txt"), flush=True)
+        applications.check_nothing_is_lost(islands, running)
+        assert support.objects(context, "tiered") and support.objects(context, applications.TOPIC), "nothing was uploaded"
+        print(f"{len(running.events('committed'))} transactions;", usage.check(), flush=True)
     try:
         with Context(None, folder, "nodes") as context:
-            told = under_load(context, "soak", disturb, disks=True)
+            told = under_load(context, "soak", disturb, new_load=SteadyLoad, file_systems=("xfs", "ext4", "xfs"), overrides=node_properties(context))
     except Exception as e:
         print(f"not ok, seed {seed}, round {rounds}: {type(e).__name__}: {e}\ndata and logs are kept in {folder}", flush=True)
         return 1
