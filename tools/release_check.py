@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""Runs every check of a release in turn, and ends with a table. On the same commit, it skips those that have passed."""
+import argparse
+import contextlib
+import dataclasses
+import functools
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import time
+from collections.abc import Mapping, Sequence
+
+from progress import showing, status_in
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+CHECKS = {
+    "check": "./dev check",
+    "all": "./dev test --all",
+    "sanitize": "./dev test --sanitize",
+    "planted": "./dev planted && ./dev planted --processes",
+    "seeds": "./dev sim MINUTES=30",
+    "soak": './dev soak 60 "$(date +%s)"',
+    "upgrade": "./dev build && ./dev pytest --all tests/compat/storage/test_rolling_upgrade.py",
+    "packages": "./dev package && ./dev pytest --all tests/compat/packaging",
+    "fresh-debian": "python3 tests/system/fresh_debian.py",
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Outcome:
+    result: str = "not run"
+    minutes: float = 0
+    last_line: str = ""
+
+
+def clean_commit(root: pathlib.Path) -> str | None:
+    """None if the work tree differs from it."""
+    def git(*arguments: str) -> str:
+        return subprocess.check_output(["git", *arguments], cwd=root, text=True).strip()
+    return None if git("status", "--porcelain") else git("rev-parse", "HEAD")
+
+
+class ReleaseCheck:
+    """Keeps the logs and outcomes of one commit."""
+
+    def __init__(self, root: pathlib.Path, commit: str, checks: Mapping[str, str]) -> None:
+        self.root, self.commit, self.checks = root, commit, checks
+        self.folder = root / "build" / "release-check" / commit[:12]
+        self.folder.mkdir(parents=True, exist_ok=True)
+
+    def outcome(self, name: str) -> Outcome:
+        try:
+            return Outcome(**json.loads((self.folder / f"{name}.json").read_text()))
+        except (FileNotFoundError, ValueError):
+            return Outcome()
+
+    def _store(self, name: str, outcome: Outcome) -> None:
+        (self.folder / f"{name}.json").write_text(json.dumps(dataclasses.asdict(outcome)))
+
+    def run(self, names: Sequence[str]) -> None:
+        """Without names, it runs the checks that have not passed."""
+        for name in names or [name for name in self.checks if self.outcome(name).result != "passed"]:
+            self._store(name, Outcome("stopped"))
+            outcome = self._execute(name)
+            if clean_commit(self.root) != self.commit:
+                self._store(name, Outcome("stopped", outcome.minutes, "the work tree changed meanwhile"))
+                return
+            self._store(name, outcome)
+            print(f"   {outcome.result}: {outcome.last_line}", flush=True)
+
+    def _execute(self, name: str) -> Outcome:
+        log, started = self.folder / f"{name}.log", time.monotonic()
+        print(f"== {name} (output in {log.relative_to(self.root)})", flush=True)
+        # Such variables select another program, or fewer seeds and cases.
+        environment = {key: value for key, value in os.environ.items()
+                       if key == "MOLDAU_JOBS" or not key.startswith(("MOLDAU", "PYTEST_", "GTEST_"))}
+        with open(log, "w") as output, showing(name, functools.partial(status_in, log), interval_s=60):
+            code = subprocess.call(["sh", "-c", self.checks[name]], cwd=self.root, env=environment, stdin=subprocess.DEVNULL,
+                                   stdout=output, stderr=subprocess.STDOUT)
+        last_line = log.read_text(errors="replace").strip().rpartition("\n")[2]
+        return Outcome("passed" if code == 0 else "failed", (time.monotonic() - started) / 60, last_line[:100])
+
+    def report(self) -> bool:
+        """Prints the table, and returns whether all checks have passed."""
+        outcomes = {name: self.outcome(name) for name in self.checks}
+        print(f"\n{'check':14}{'result':9}minutes  last line")
+        for name, outcome in outcomes.items():
+            print(f"{name:14}{outcome.result:9}{outcome.minutes:7.0f}  {outcome.last_line}".rstrip())
+        passed = sum(outcome.result == "passed" for outcome in outcomes.values())
+        print(f"{passed} of {len(outcomes)} checks have passed on commit {self.commit[:12]}")
+        return passed == len(outcomes)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="./dev release-check", description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="NAME", help=f"run only these, even if they have passed: {', '.join(CHECKS)}")
+    parser.add_argument("--status", action="store_true", help="only print the table")
+    options = parser.parse_args()
+    if unknown := [name for name in options.names if name not in CHECKS]:
+        parser.error(f"no check is named {unknown[0]}; there are {', '.join(CHECKS)}")
+    if os.geteuid() != 0 and not options.status:
+        parser.error("run this as root, because the cases with networks and disks of their own are skipped otherwise")
+    commit = clean_commit(ROOT)
+    if commit is None:
+        parser.error("commit your changes first, because the results belong to a commit")
+    release = ReleaseCheck(ROOT, commit, CHECKS)
+    if not options.status:
+        with contextlib.suppress(KeyboardInterrupt):
+            release.run(options.names)
+    return 0 if release.report() else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
