@@ -1,5 +1,6 @@
 """One node with 100,000 partitions and 20,000 connections, beside one with a tenth of both. Moldau alone."""
 import contextlib
+import os
 import pathlib
 import resource
 import time
@@ -11,7 +12,16 @@ from subjects import new_subject
 
 TOPICS = 100
 CONNECTIONS = min(20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 4)  # a node keeps most descriptors for its logs
-UNITS = {"memory": "MB", "start": "s", "idle": "% of a core", "request": "µs of CPU"}
+UNITS = {"memory": "MB", "cold-start": "s", "start": "s", "idle": "% of a core", "request": "µs of CPU"}
+
+
+def advise_page_cache(folder: pathlib.Path, advice: int) -> None:
+    """Gives nodes of both sizes the same start. Filling the larger one takes minutes, in which the kernel may evict its files."""
+    os.sync()
+    for directory, _, names in os.walk(folder):
+        for name in names:
+            with open(os.path.join(directory, name), "rb", buffering=0) as file:
+                os.posix_fadvise(file.fileno(), 0, 0, advice)
 
 
 def measure_node(folder: pathlib.Path, topics: int, secs: float) -> dict[str, float]:
@@ -19,11 +29,14 @@ def measure_node(folder: pathlib.Path, topics: int, secs: float) -> dict[str, fl
     with contextlib.ExitStack() as stack:
         stack.callback(subject.stop)
         _fill(subject.start(), topics)
-        subject.broker.stop(within=900)
-        began = time.monotonic()
-        subject.broker.start(within=900)
-        subject.until_led(f"many-{topics - 1}", PARTITIONS)
-        values = {"start": time.monotonic() - began}
+        values = {}
+        for key, advice in (("cold-start", os.POSIX_FADV_DONTNEED), ("start", os.POSIX_FADV_WILLNEED)):
+            subject.broker.stop(within=900)
+            advise_page_cache(subject.broker.data, advice)
+            began = time.monotonic()
+            subject.broker.start(within=900)
+            subject.until_led(f"many-{topics - 1}", PARTITIONS)
+            values[key] = time.monotonic() - began
         for _ in range(CONNECTIONS * topics // TOPICS):
             stack.enter_context(Connection(subject.port)).call("ApiVersions", 0, {})
         values["idle"] = with_cpu(subject.cpu_seconds, lambda: time.sleep(3 * secs))[1] / (3 * secs) * 100
