@@ -92,10 +92,12 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
   for (const ComparedReplica& r : replicas_) {
     const bool accuses =
         is_accused && partition_.in_conflict.contains(r.id) && partition_.is_clean_member(r.id);
-    // A broker that starts fetches, and so raises the conflict, before it is unfenced.
-    const bool is_arriving = partition_.in_conflict.contains(r.id) && r.broker &&
-                             view_.sessions.is_valid(r.id, r.broker->epoch, now);
-    if (r.report ? r.support > candidate_->support && is_as_complete(r)
+    // A broker that starts reports its log, fetches, and so raises a conflict, before it is unfenced.
+    const bool is_present = r.broker && view_.sessions.is_valid(r.id, r.broker->epoch, now);
+    const bool is_arriving = is_present && partition_.in_conflict.contains(r.id);
+    const bool brings_more =
+        awaits_active && is_present && r.broker->fenced && r.report && candidate_->log().is_behind(r.log());
+    if (r.report ? (r.support > candidate_->support || brings_more) && is_as_complete(r)
                  : accuses || awaits_absent || (awaits_members && r.member) ||
                        (awaits_active && (r.electable || is_arriving)))
       awaited.push_back(&r);
