@@ -124,7 +124,7 @@ struct FetchOutcome {
       diverging;  // the largest epoch in common, and where it ends here
   std::vector<AbortedRange> aborted;
   io::FileRange records;
-  int64_t first_batch_bytes = 0;  // of the first batch in it
+  int64_t first_batch_bytes = 0;  // of the first batch, also if it did not fit
   Offset readable_end{-1};        // up to where it was looked: what comes behind that is news
   std::optional<BrokerId> preferred_replica = std::nullopt;  // ask there instead
   std::optional<KnownLeader> leader = std::nullopt;          // as in AppendOutcome

@@ -146,6 +146,15 @@ def a_waiting_session_adds_up_min_bytes_on_a_new_connection(context):
 
 
 @case()
+def a_batch_that_does_not_fit_ends_the_wait_for_min_bytes(context):
+    topic = Topic(context.broker, context.topic(), 3)
+    topic.append(0, 1, 2)
+    for other in (1, 2):  # on another lane, and on the same one
+        response = Consumer(topic).fetch((0, other), min_bytes=300, max_bytes=300, wait_ms=LONGER_THAN_THE_CASE_MS)
+        assert offsets(response)[0] == [0] and not response[other]["records"]
+
+
+@case()
 def repeated_full_fetches_see_every_change(context):
     for version, unknown in ((12, UNKNOWN_TOPIC_OR_PARTITION), (15, UNKNOWN_TOPIC_ID)):
         topic = Topic(context.broker, context.topic(f"v{version}"), 3)

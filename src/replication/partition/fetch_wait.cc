@@ -69,6 +69,7 @@ bool FetchWait::must_answer(const std::vector<ports::FetchOutcome>& outcomes) co
     if (outcome.error != ErrorCode::kNone || outcome.diverging || outcome.preferred_replica) return true;
     // As in Kafka a segment's end ends the wait, and so does max_bytes: more is there, but not for this answer.
     if (outcome.records.length > 0 && outcome.more) return true;
+    if (bytes > 0 && outcome.records.length < outcome.first_batch_bytes) return true;
     bytes += outcome.records.length;
   }
   return bytes >= request_.min_bytes || !may_wait();

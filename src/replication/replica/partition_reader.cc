@@ -211,8 +211,8 @@ void PartitionReader::read_log(const ports::FetchRequest& request, const ports::
   if (!found->first_entry_incomplete) {
     outcome.records = std::move(found->range);
     outcome.copy = std::move(found->copy);
-    outcome.first_batch_bytes = found->first_batch_bytes;
   }
+  outcome.first_batch_bytes = found->first_batch_bytes;
   for (const auto& aborted : found->aborted)
     outcome.aborted.push_back({aborted.producer_id, aborted.first_offset});
 }
