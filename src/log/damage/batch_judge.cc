@@ -7,6 +7,8 @@ namespace moldau {
 namespace {
 
 constexpr int64_t kSectorBytes = 512;
+constexpr int32_t kMaxPlausibleStep =
+    64;  // of the epoch; below it, a later batch may be the one that was lowered
 
 // Whether the bytes of its base offset in its first sector are zero, and it would fit before `successor` with others.
 bool may_have_zeroed_offset(const ScannedBatch& batch, Offset successor) {
@@ -71,7 +73,10 @@ void BatchJudge::decide() {
       waiting_.pop_front();
     return add_bad_bytes(batch.position, "the base offset is wrong");
   }
-  if (has_wrong_epoch(batch.frame)) return add_bad_bytes(batch.position, "the leader epoch is wrong");
+  const bool is_either = has_undecidable_epoch(batch.frame);
+  if (is_either) waiting_.pop_front();
+  if (is_either || has_wrong_epoch(batch.frame))
+    return add_bad_bytes(batch.position, "the leader epoch is wrong");
   close_range(batch.frame.base_offset, batch.position);
   next_ = batch.frame.next_offset();
   position_ = batch.end_position();
@@ -132,8 +137,16 @@ bool BatchJudge::differs_from_history(const BatchFrame& frame) const {
   return rules_.epochs.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch) != frame.leader_epoch;
 }
 
+// The epoch falls after this batch, and would not without either of the two. A wrong guess would make every repair look wrong.
+bool BatchJudge::has_undecidable_epoch(const BatchFrame& frame) const {
+  if (frame.base_offset < rules_.epochs_end || waiting_.empty()) return false;
+  const LeaderEpoch second = waiting_[0].frame.leader_epoch;
+  if (second.value < 0 || second < epoch_ || second >= frame.leader_epoch) return false;
+  return waiting_.size() > 1 ? waiting_[1].frame.leader_epoch >= frame.leader_epoch
+                             : frame.leader_epoch.value - second.value <= kMaxPlausibleStep;
+}
+
 bool BatchJudge::has_wrong_epoch(const BatchFrame& frame) const {
-  constexpr int32_t kMaxPlausibleStep = 64;  // below it, the third may be the one that was lowered
   const LeaderEpoch epoch = frame.leader_epoch;
   if (epoch.value < 0) return epoch != kNoLeaderEpoch;
   const LeaderEpoch second = waiting_.empty() ? kNoLeaderEpoch : waiting_[0].frame.leader_epoch;

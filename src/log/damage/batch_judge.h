@@ -50,6 +50,7 @@ class BatchJudge {
  private:
   void decide();
   bool has_wrong_offset(const ScannedBatch& batch) const;
+  bool has_undecidable_epoch(const BatchFrame& frame) const;
   bool has_wrong_epoch(const BatchFrame& frame) const;
   bool differs_from_history(const BatchFrame& frame) const;
   void close_range(Offset end, int64_t end_byte);

@@ -133,6 +133,22 @@ TEST(BatchJudge, TheSameWrongBitInTwoNeighboursIsNoEpoch) {
   EXPECT_EQ(judge.ranges().at(0).end, Offset(3));
 }
 
+TEST(BatchJudge, TrustsNeitherBatchIfEitherMayHaveMadeTheEpochFall) {
+  for (const auto& epochs : {std::vector{0, 2, 0, 2}, std::vector{0, 2, 0}}) {
+    BatchJudge judge({.end = Offset(std::ssize(epochs)), .epochs_end = Offset(0)}, 0, {});
+    ScannedBatch batch{.frame = {.size = 100}};
+    for (const int32_t epoch : epochs) {
+      batch.frame.base_offset = batch.frame.last_offset = Offset(batch.position / batch.frame.size);
+      batch.frame.leader_epoch = LeaderEpoch(epoch);
+      judge.add(batch);
+      batch.position += batch.frame.size;
+    }
+    judge.finish(batch.position);
+    EXPECT_EQ(judge.ranges().at(0).first, Offset(1));
+    EXPECT_EQ(judge.ranges().at(0).end, Offset(3));
+  }
+}
+
 TEST(BatchJudge, ARaisedOffsetDoesNotVouchForTheRaisedOneBeforeIt) {
   for (const int64_t raised : {int64_t{18}, int64_t{1} << 49}) {
     BatchJudge judge({.compacted = false}, 0, {});
