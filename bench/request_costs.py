@@ -14,6 +14,7 @@ from figures import loadgen
 from figures_backlog import age
 from meter import Counts, MeteredNode
 
+MOST_ATTEMPTS = 6
 ONE_AT_A_TIME = ["--conns", 1, "--depth", 1]
 PRODUCE = ["--mode", "produce", "--requests", 4000]
 READ_ALL = ["--mode", "fetch", "--once", 1]
@@ -35,9 +36,9 @@ def tracing(pid: int, counts: Counts) -> Iterator[None]:
     counts["system calls"] = int(table.split()[-2])
 
 
-def bytes_read(pid: int) -> int:
-    """From files, also by sendfile."""
-    return int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
+def bytes_read(pid: int, counter: str = "rchar") -> int:
+    """From files, also by sendfile. "read_bytes" counts only those that were not in the page cache."""
+    return int(dict(line.split(": ") for line in pathlib.Path(f"/proc/{pid}/io").read_text().splitlines())[counter])
 
 
 def costs(node: MeteredNode, topic: str, arguments: list[object]) -> Counts:
@@ -51,10 +52,16 @@ def costs(node: MeteredNode, topic: str, arguments: list[object]) -> Counts:
 
 def main(folder: str) -> None:
     with MeteredNode(pathlib.Path(folder), lanes=1) as node:
-        topic = node.subject.fresh_topic({"segment.bytes": 16 << 20}, partitions=1)
-        results = {"produce": costs(node, topic, PRODUCE), "recent fetch": costs(node, topic, READ_ALL)}
-        age(node.subject, topic)
-        results |= {"first fetch": costs(node, topic, READ_ALL), "repeated fetch": costs(node, topic, READ_ALL)}
+        for _ in range(MOST_ATTEMPTS):
+            topic = node.subject.fresh_topic({"segment.bytes": 16 << 20}, partitions=1)
+            results = {"produce": costs(node, topic, PRODUCE)}
+            from_disk = bytes_read(node.subject.process.pid, "read_bytes")
+            results["recent fetch"] = costs(node, topic, READ_ALL)
+            age(node.subject, topic)
+            results |= {"first fetch": costs(node, topic, READ_ALL), "repeated fetch": costs(node, topic, READ_ALL)}
+            if bytes_read(node.subject.process.pid, "read_bytes") == from_disk:
+                break
+            print(f"the kernel has evicted pages, which the node verifies again: {results}", file=sys.stderr)
     print(json.dumps(results))
 
 
