@@ -13,19 +13,13 @@ namespace moldau {
 
 namespace {
 
-constexpr int64_t kRecallBytes = 8 << 20;      // of batches, whose headers are read
-constexpr WallMs kRecallAge = 10 * 60 * 1000;  // a client gives up on a batch long before
-
-bool was_seen_lately(const ProducerState& producers, WallMs now_ms) {
-  return std::ranges::any_of(producers.entries(),
-                             [&](const auto& p) { return p.second.last_seen_ms >= now_ms - kRecallAge; });
-}
+constexpr int64_t kRecallBytes = 8 << 20;  // of batches, whose headers are read
 
 // A snapshot has only each producer's last batch. A client may have five in flight: so that its retries are recognised after
 // a restart too, the headers of the batches just before the snapshot are read. (Kafka doesn't, and refuses them as out of
-// order.)
-io::IoStatus recall_batches(LogParts& log, Offset before, WallMs now_ms) {
-  if (before <= log.segments.front().base || !was_seen_lately(log.producers.state(), now_ms)) return {};
+// order.) Their age decides nothing, because the clock may be wrong at a start, and so may a producer's timestamps.
+io::IoStatus recall_batches(LogParts& log, Offset before) {
+  if (before <= log.segments.front().base || log.producers.state().entries().empty()) return {};
   struct Batch {
     ProducerId id;
     ProducerEpoch epoch;
@@ -88,7 +82,7 @@ io::IoStatus reload_producers(LogParts& log, Offset up_to, WallMs now_ms) {
     log.damage.add_doubt({from, kBeyondAnyOffset, Offset(0)});
     log.damage.set_lacks_first_snapshot(true);
   }
-  TRY(recall_batches(log, from, now_ms));
+  TRY(recall_batches(log, from));
   for (size_t i = log.segments.floor(from); i < log.segments.count() && log.segments[i].base < up_to; ++i) {
     if (log.segments.end_of(i) <= from) continue;
     LogExaminer examiner(log);

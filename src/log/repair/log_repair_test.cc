@@ -545,6 +545,14 @@ TEST(LogRepairTest, ATransactionIndexThatIsLostWithTheManifestIsRebuilt) {
   h.expect_outcomes();
 }
 
+TEST(LogRepairTest, AStartRecallsBatchesWhateverItsClockSays) {
+  HarmedLog h;
+  ASSERT_TRUE(h.close());
+  h.now += 3'600'000;
+  ASSERT_TRUE(h.open(h.end, true));
+  EXPECT_EQ(h.log->producers().find(ProducerId(4))->batch_count, 5);
+}
+
 TEST(LogRepairTest, AStartRecallsTheBatchesBehindDamage) {
   for (const bool known : {true, false}) {
     HarmedLog h(true, 39);
