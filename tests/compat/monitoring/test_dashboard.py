@@ -38,7 +38,7 @@ def test_metrics_count_isr_changes_lag_and_errors(context, cluster):
         run([MOLDAU, "produce", "t", "-b", leader.bootstrap], input=b"a" * 5000, check=True)
     follower.start()
     lag = 'kafka_server_replicafetchermanager_maxlag{clientId="Replica"}'
-    wait_until(lambda: 1 <= metrics(follower)[lag] <= 3, 30, "the lag")
+    wait_until(lambda: 1 <= metrics(follower).get(lag, 0) <= 3, 30, "the lag")
     alter("topic t --delete leader.replication.throttled.replicas")
     wait_until(lambda: metrics(leader)["kafka_server_replicamanager_isrexpands_total"] == 1, 60, "the ISR")
     assert metrics(leader)["kafka_server_replicamanager_isrshrinks_total"] == 1
