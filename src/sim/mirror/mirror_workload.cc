@@ -8,6 +8,7 @@
 #include "mirror/topic_mark.h"
 #include "protocol/messages/alter_mirror.h"
 #include "sim/clients/partition_tail.h"
+#include "sim/cluster/fault_limits.h"
 #include "sim/compaction/keyed_producer.h"
 
 namespace moldau::sim {
@@ -83,7 +84,7 @@ class MirrorWorkload final : public Workload {
     });
   }
   void begin_faults() override { disturbs_ = true; }
-  void calm_down() override { disturbs_ = false; }
+  void calm_down() override { disturbs_ = awaits_absence_ = false; }
   std::vector<ProgressGoal> progress_goals() const override { return {}; }
 
   void finish(const RunUntil& run_until) override {
@@ -123,12 +124,35 @@ class MirrorWorkload final : public Workload {
     admin_.send({}, request, 0, [this](const protocol::AlterMirrorResponse* /*response*/) { step_later(); });
   }
 
+  // A mirror that is created meanwhile gets a placeholder.
+  void take_broker_away() {
+    ClusterWorld::Node& node = cluster_.nodes()[clients_.prng.below(cluster_.nodes().size())];
+    if (!disturbs_ || !node.is_broker || !node.running() || !may_die(cluster_)) return;
+    awaits_absence_ = false;
+    cluster_.crash(node, Crash::kProcessKill);
+    cluster_.world().after(from_ms(clients_.prng.between(3000, 8000)),
+                           [&cluster = cluster_, &node] { cluster.start(node); });
+  }
+
+  void count_placeholders() {
+    const TopicImage* topic = cluster_.invariants().image()->topic(topic_);
+    const PartitionRegistration* partition = topic ? topic->partition(PartitionId(0)) : nullptr;
+    const bool has = partition && partition->replicas.contains(BrokerId(-1));
+    if (std::exchange(has_placeholder_, has) && !has && local_end() > 0)
+      clients_.rare.met("mirror: a broker filled the placeholder of a copy with records");
+  }
+
   void step() {
     Prng& prng = clients_.prng;
     if (!machine_.running())
       cluster_.world().start(machine_);
     else if (disturbs_ && prng.chance(5))
       cluster_.world().crash(machine_, prng.chance(70) ? Crash::kProcessKill : Crash::kPowerLoss);
+    if (awaits_absence_) {
+      take_broker_away();
+      return step_later();
+    }
+    count_placeholders();
     const auto mark = mirror::TopicMark::read(*cluster_.invariants().image(), topic_);
     if (!mark) return ensure_feature(admin_, kMirrorFeature, 1, [this] { command("create"); });
     if (const std::string_view failure = mark->failure(PartitionId(0)); !failure.empty() && !is_stopping_)
@@ -212,7 +236,8 @@ class MirrorWorkload final : public Workload {
   std::map<std::string, std::string> settings_, source_configs_{{"retention.ms", "-1"}};
   MirrorSide source_{source_clients_, topic_, 0}, local_{clients_, topic_, 1'000'000};
   RoutingClient admin_{clients_}, source_admin_{source_clients_};
-  bool disturbs_ = false, is_stopping_ = false;
+  bool awaits_absence_ = cluster_.plan().under_replicated && clients_.prng.chance(70);
+  bool disturbs_ = false, is_stopping_ = false, has_placeholder_ = false;
   mirror::Seal seal_;
 };
 
