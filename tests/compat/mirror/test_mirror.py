@@ -225,6 +225,26 @@ def test_a_tiered_quorum_copy_goes_on_after_its_leader_and_the_controller_are_ki
     assert receive(cluster, "t", form="%o\\n") == [str(offset) for offset in range(20, end)]
 
 
+def test_a_copy_with_a_placeholder_is_whole_on_the_broker_that_fills_it(context):
+    source = source_with(context, b"plain")
+    producer = RawProducer(source, "writer", "t")
+    transact(producer, b"aborted", False)
+    transact(producer, b"committed", True)
+    cluster = Cluster(context, ["moldau"] * 3, properties=sources(context)).start()
+    moldau_json(cluster, "config alter broker default --set enable.under.replicated.topic.creation=true")
+    late = cluster.brokers[3]
+    late.stop()
+    mirror = Mirror(context, source, cluster).create("-r", "3")
+    mirror.partition("t", high_watermark=5)
+    assert sorted(cluster.partitions("t")[0]["replica_nodes"]) == [-1, 1, 2]
+    late.start()
+    cluster.in_sync("t", 3)
+    reassigned(cluster, "t", [3])
+    write(source, "t", b"later")
+    mirror.run("promote")
+    assert receive(cluster, "t") == ["0 plain", "3 committed", "5 later"]
+
+
 def test_a_new_replica_of_a_tiered_copy_continues_from_the_bucket(context):
     source = source_with(context)
     cluster = support.tiered_cluster(context, 2, sources(context)).start()
