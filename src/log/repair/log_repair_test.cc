@@ -424,6 +424,22 @@ TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   EXPECT_EQ(walk.judge().ranges().front().end, Offset(40));
 }
 
+TEST(LogRepairTest, AWalkFindsTheBatchesThatTheWrongLengthOfADamagedBatchCovers) {
+  for (const bool is_value : {false, true}) {
+    std::vector<uint8_t> bytes = test::make_batch({.records = 3, .value_bytes = 400});
+    if (is_value) bytes.resize(bytes.size() - 200);
+    for (const int64_t offset : {3, 4}) test::append_to(bytes, test::make_batch({.base_offset = offset}));
+    store_be<int32_t>(bytes.data() + 8, static_cast<int32_t>(bytes.size() - kBatchOverhead));
+    ++bytes[100];
+    sim::SimFileSystem disk(1);
+    ASSERT_TRUE(disk.replace("/segment", bytes));
+    SegmentWalk walk({.end = Offset(5)}, 0, std::ssize(bytes));
+    ASSERT_TRUE(walk.run(disk.open("/segment", io::OpenMode::kRead).value().get()));
+    ASSERT_EQ(walk.judge().ranges().size(), 1U);
+    EXPECT_EQ(walk.judge().ranges().front().end, Offset(is_value ? 5 : 3));
+  }
+}
+
 TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {
   HarmedLog h;
   h.flip(1);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
+#include "base/reader.h"
 #include "io/bad_blocks.h"
 #include "log/state/producer_state.h"
 #include "log/state/segment_names.h"
@@ -136,6 +137,22 @@ io::IoResult<std::string_view> SegmentWalk::take_batch() {
   return std::string_view();
 }
 
+// Where the lengths of its records say that the bad batch ends. No value of a record begins there.
+io::IoResult<int64_t> SegmentWalk::end_of_records(const BadBatch& bad) {
+  TRY_ASSIGN(const Bytes head, bytes_at(bad.position, kBatchHeaderSize));
+  const BatchHeader header(head.data());
+  if (bad.magic != kMagic2 || head.size() < kBatchHeaderSize || header.codec() != Codec::kNone)
+    return bad.end;
+  int64_t at = bad.position + static_cast<int64_t>(kBatchHeaderSize);
+  for (int32_t left = header.record_count(); left > 0 && at < bad.end; --left) {
+    TRY_ASSIGN(const Bytes record, bytes_at(at, kMaxVarint32));
+    const int32_t length = Reader(record).varint();
+    if (length <= 0) return bad.end;
+    at += int64_t{varint_size(length)} + length;
+  }
+  return at;
+}
+
 io::IoStatus SegmentWalk::step() {
   TRY_ASSIGN(const std::string_view problem, take_batch());
   if (problem.empty()) return {};
@@ -151,6 +168,8 @@ io::IoStatus SegmentWalk::step() {
     bad.crc = stored_sum(*frame, head), bad.magic = frame->magic;
     TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
     if (lands) bad.end = position_ + frame->size;
+    bad.last_offset = frame->last_offset;
+    TRY_ASSIGN(bad.records_end, end_of_records(bad));
   }
   bad_ = bad;
   ++position_;
@@ -170,8 +189,10 @@ io::IoStatus SegmentWalk::search() {
     search_budget_ -= kWalkPageBytes;
     TRY_ASSIGN(candidate, is_boundary(position_ + frame->size));
   }
-  // A record's value may be a batch. Inside the bad batch, another one begins only if the length is what was damaged.
-  if (candidate && position_ < bad_->end) {
+  // A record's value may be a batch. Inside the bad batch, another one begins only if the length was damaged.
+  // The checksum shows that, or else the records and the offsets.
+  if (candidate && position_ < bad_->end &&
+      (position_ != bad_->records_end || frame->base_offset - int64_t{1} != bad_->last_offset)) {
     TRY_ASSIGN(candidate, sum_matches(bad_->magic, bad_->position, position_, bad_->crc));
   }
   if (candidate) TRY(take_batch());
