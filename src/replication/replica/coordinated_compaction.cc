@@ -74,10 +74,10 @@ bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const
       {log.log_end(), last_epoch ? last_epoch->epoch : kNoLeaderEpoch},
       first_batch_of(batches)};
   continuity_.on_response(response);
-  if (!is_uncoordinated(leader_) && continuity_.has_watched(response)) return false;
   may_be_outdated |= (log.options().cleanup_compact || log.cleaned_to()) && last_epoch &&
                      continuity_.predates_rollback(last_epoch->epoch);
   return (continuity_.in_doubt() || (may_be_outdated && continuity_.may_be_outdated())) &&
+         (!continuity_.has_watched(response) || is_uncoordinated(leader_)) &&
          skips_offsets(batches, log.log_end());
 }
 
