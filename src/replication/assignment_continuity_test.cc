@@ -59,6 +59,15 @@ TEST(AssignmentContinuity, ARollbackOfTheMetadataMayHaveUndoneARemoval) {
   EXPECT_FALSE(continuity.may_be_outdated()) << "it copies the log only once";
 }
 
+TEST(AssignmentContinuity, AMemberThatLacksCommittedRecordsMayBeOutdated) {
+  AssignmentContinuity continuity;
+  continuity.observe({.member = true, .clean_member = true});
+  for (const int end : {50, 49}) {
+    continuity.on_response({LeaderEpoch(1), Offset(50), {Offset(end), LeaderEpoch(0)}, {}});
+    EXPECT_EQ(continuity.may_be_outdated(), end < 50);
+  }
+}
+
 TEST(AssignmentContinuity, OnlyGapsSinceTheFirstFetchOfAnEpochAreSafe) {
   AssignmentContinuity continuity;
   const auto at = [](int64_t offset, int32_t epoch) {

@@ -106,7 +106,7 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
     return reject(fetched.offset, "the first batch is incomplete", std::move(done));
   fetched.records = *whole;
   if (role_.compaction().must_start_over(log(), *whole, {fetched.high_watermark, fetched.epoch},
-                                         role_.may_be_outdated())) {
+                                         role_.may_be_old_copy())) {
     host_.logger.warn("replication", fmt::format("{}: copying the log again: it may be an outdated copy, and "
                                                  "the leader has compacted beyond its end, offset {}",
                                                  owner_.name(), log().log_end().value));
