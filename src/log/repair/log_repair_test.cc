@@ -424,19 +424,38 @@ TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
   EXPECT_EQ(walk.judge().ranges().front().end, Offset(40));
 }
 
-TEST(LogRepairTest, AWalkFindsTheBatchesThatTheWrongLengthOfADamagedBatchCovers) {
-  for (const bool is_value : {false, true}) {
-    std::vector<uint8_t> bytes = test::make_batch({.records = 3, .value_bytes = 400});
-    if (is_value) bytes.resize(bytes.size() - 200);
-    for (const int64_t offset : {3, 4}) test::append_to(bytes, test::make_batch({.base_offset = offset}));
-    store_be<int32_t>(bytes.data() + 8, static_cast<int32_t>(bytes.size() - kBatchOverhead));
-    ++bytes[100];
-    sim::SimFileSystem disk(1);
-    ASSERT_TRUE(disk.replace("/segment", bytes));
-    SegmentWalk walk({.end = Offset(5)}, 0, std::ssize(bytes));
-    ASSERT_TRUE(walk.run(disk.open("/segment", io::OpenMode::kRead).value().get()));
-    ASSERT_EQ(walk.judge().ranges().size(), 1U);
-    EXPECT_EQ(walk.judge().ranges().front().end, Offset(is_value ? 5 : 3));
+// The positions of the batches that a walk accepts.
+std::vector<int64_t> walked_batches(const std::vector<uint8_t>& bytes) {
+  sim::SimFileSystem disk(1);
+  EXPECT_TRUE(disk.replace("/segment", bytes));
+  std::vector<int64_t> found;
+  SegmentWalk walk({}, 0, std::ssize(bytes),
+                   {.on_batch = [&](const ScannedBatch& batch) { found.push_back(batch.position); }});
+  EXPECT_TRUE(walk.run(disk.open("/segment", io::OpenMode::kRead).value().get()));
+  return found;
+}
+
+TEST(LogRepairTest, AWalkFindsABatchThatTheWrongLengthOfADamagedOneCovers) {
+  std::vector<uint8_t> bytes = test::make_batch({.records = 3, .value_bytes = 400});
+  const int64_t second = std::ssize(bytes);
+  test::append_to(bytes, test::make_batch({.base_offset = 3}));
+  store_be<int32_t>(bytes.data() + 8, static_cast<int32_t>(bytes.size() - kBatchOverhead));
+  ++bytes[100];
+  EXPECT_EQ(walked_batches(bytes), std::vector{second});
+}
+
+TEST(LogRepairTest, NoFlippedBitTurnsAValueIntoABatch) {
+  const std::vector<uint8_t> next = test::make_batch({.base_offset = 1});
+  std::vector<uint8_t> bytes = test::make_batch({.value_bytes = 400});
+  const int64_t second = std::ssize(bytes);
+  std::ranges::copy(next, bytes.end() - 256);  // where a length ends that has lost one bit
+  store_be<uint32_t>(bytes.data() + 17, crc32c(Bytes(bytes).subspan(kCrcCoverageStart)));
+  test::append_to(bytes, next);
+  for (size_t bit = 0; bit < 800; ++bit) {
+    std::vector<uint8_t> damaged = bytes;
+    damaged[bit / 8] ^= static_cast<uint8_t>(1U << (bit % 8));
+    for (const int64_t position : walked_batches(damaged))
+      EXPECT_TRUE(position == 0 || position == second) << bit;
   }
 }
 

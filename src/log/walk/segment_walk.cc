@@ -9,6 +9,7 @@
 #include "io/bad_blocks.h"
 #include "log/state/producer_state.h"
 #include "log/state/segment_names.h"
+#include "record/record.h"
 
 namespace moldau {
 namespace {
@@ -137,20 +138,29 @@ io::IoResult<std::string_view> SegmentWalk::take_batch() {
   return std::string_view();
 }
 
-// Where the lengths of its records say that the bad batch ends. No value of a record begins there.
-io::IoResult<int64_t> SegmentWalk::end_of_records(const BadBatch& bad) {
-  TRY_ASSIGN(const Bytes head, bytes_at(bad.position, kBatchHeaderSize));
+// Where the records of the bad batch at the position end, or 0. The fields of each must add up to its length, because a damaged
+// length may point into a value.
+io::IoResult<int64_t> SegmentWalk::end_of_records() {
+  TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
   const BatchHeader header(head.data());
-  if (bad.magic != kMagic2 || head.size() < kBatchHeaderSize || header.codec() != Codec::kNone)
-    return bad.end;
-  int64_t at = bad.position + static_cast<int64_t>(kBatchHeaderSize);
-  for (int32_t left = header.record_count(); left > 0 && at < bad.end; --left) {
-    TRY_ASSIGN(const Bytes record, bytes_at(at, kMaxVarint32));
-    const int32_t length = Reader(record).varint();
-    if (length <= 0) return bad.end;
-    at += int64_t{varint_size(length)} + length;
+  if (head.size() < kBatchHeaderSize || header.codec() != Codec::kNone || header.record_count() <= 0)
+    return 0;
+  int64_t at = position_ + static_cast<int64_t>(kBatchHeaderSize);
+  for (int32_t left = header.record_count(); left > 0; --left) {
+    TRY_ASSIGN(const Bytes prefix, bytes_at(at, kMaxVarint32));
+    const int32_t length = Reader(prefix).varint();
+    if (length <= 0 || length > std::min(block_bytes_, search_budget_)) return 0;
+    search_budget_ -= length;
+    at += varint_size(length);
+    TRY_ASSIGN(const Bytes body, bytes_at(at, length));
+    RecordView record;
+    if (std::ssize(body) < length || body.front() != 0 ||
+        !parse_record_body(body.data(), body.data() + length, record))
+      return 0;
+    at += length;
   }
-  return at;
+  TRY_ASSIGN(const bool lands, is_boundary(at));
+  return lands ? at : 0;
 }
 
 io::IoStatus SegmentWalk::step() {
@@ -168,9 +178,9 @@ io::IoStatus SegmentWalk::step() {
     bad.crc = stored_sum(*frame, head), bad.magic = frame->magic;
     TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
     if (lands) bad.end = position_ + frame->size;
-    bad.last_offset = frame->last_offset;
-    TRY_ASSIGN(bad.records_end, end_of_records(bad));
   }
+  TRY_ASSIGN(const int64_t by_records, end_of_records());
+  if (by_records > 0 && (bad.magic == kMagic2 || bad.end == 0)) bad.end = by_records;
   bad_ = bad;
   ++position_;
   return {};
@@ -189,10 +199,8 @@ io::IoStatus SegmentWalk::search() {
     search_budget_ -= kWalkPageBytes;
     TRY_ASSIGN(candidate, is_boundary(position_ + frame->size));
   }
-  // A record's value may be a batch. Inside the bad batch, another one begins only if the length was damaged.
-  // The checksum shows that, or else the records and the offsets.
-  if (candidate && position_ < bad_->end &&
-      (position_ != bad_->records_end || frame->base_offset - int64_t{1} != bad_->last_offset)) {
+  // A record's value may be a batch. Inside the bad batch, another one begins only if the length is what was damaged.
+  if (candidate && position_ < bad_->end) {
     TRY_ASSIGN(candidate, sum_matches(bad_->magic, bad_->position, position_, bad_->crc));
   }
   if (candidate) TRY(take_batch());

@@ -34,9 +34,7 @@ class SegmentWalk {
  private:
   struct BadBatch {
     int64_t position = 0;
-    int64_t end = 0;  // by its length field, if another batch begins there
-    int64_t records_end = 0;
-    Offset last_offset{-1};
+    int64_t end = 0;  // by its records or else its length field, if another batch begins there
     uint32_t crc = 0;
     int8_t magic = kMagic2;
   };
@@ -47,7 +45,7 @@ class SegmentWalk {
   io::IoResult<bool> is_boundary(int64_t position);
   io::IoResult<std::string_view> take_batch();
   io::IoStatus read_through(int64_t end);
-  io::IoResult<int64_t> end_of_records(const BadBatch& bad);
+  io::IoResult<int64_t> end_of_records();
   io::IoStatus step();
   io::IoStatus search();
 
