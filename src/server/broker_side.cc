@@ -440,7 +440,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   const bool is_own = registered && registered->incarnation == incarnation_;
   if (is_own && std::exchange(own_epoch_, registered->epoch) != registered->epoch)
     replication_->following().fetchers->set_broker_epoch(own_epoch_);
-  if (follows_ && registered && registered->epoch > own_epoch_)
+  if (follows_ && registered && registered->epoch > own_epoch_ && lifecycle_->yields_to(*registered))
     return events_.on_failed(
         {ErrorCode::kStaleBrokerEpoch, fmt::format("another process has registered as broker {}, so this one "
                                                    "stops. Do not start it again while the other one runs",

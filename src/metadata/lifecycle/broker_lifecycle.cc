@@ -126,6 +126,11 @@ void BrokerLifecycle::on_failure(Instant now, ErrorCode error) {
   if (state_ != BrokerState::kShuttingDown) send_at_ = now + wait;
 }
 
+bool BrokerLifecycle::yields_to(const BrokerRegistration& later) const {
+  if (!later.fenced || !std::ranges::is_permutation(later.log_dirs, options_.log_dirs)) return true;
+  return state_ != BrokerState::kStarting && epoch_ < later.epoch;
+}
+
 bool BrokerLifecycle::may_give_up() const {
   return state_ == BrokerState::kPendingControlledShutdown ||
          (state_ == BrokerState::kStarting && !ever_registered_);

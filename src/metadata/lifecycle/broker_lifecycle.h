@@ -98,6 +98,10 @@ class BrokerLifecycle {
   // When poll() has something at the latest; nullopt: not before another input.
   std::optional<Instant> next() const;
 
+  // Whether this process must stop for `later`, a registration that has replaced its own. A starting one registers again instead
+  // if that may be a delayed request of the former process on its directories.
+  bool yields_to(const BrokerRegistration& later) const;
+
   BrokerState state() const { return state_; }
   BrokerEpoch epoch() const { return epoch_; }
   const BrokerLifecycleOptions& options() const { return options_; }

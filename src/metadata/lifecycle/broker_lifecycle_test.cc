@@ -185,6 +185,22 @@ TEST_F(BrokerLifecycleTest, a_stale_epoch_registers_again) {
   ASSERT_TRUE(wait().registration);
 }
 
+TEST_F(BrokerLifecycleTest, only_a_starting_broker_outlasts_a_late_registration_from_its_directories) {
+  broker_.start(now_);
+  broker_.on_registered(now_, BrokerEpoch(20));
+  BrokerRegistration late;
+  late.epoch = BrokerEpoch(21);
+  late.log_dirs = {kLostDirectory};
+  EXPECT_TRUE(broker_.yields_to(late)) << "another machine";
+  late.log_dirs = broker_.options().log_dirs;
+  for (const bool fenced : {false, true}) {
+    late.fenced = fenced;
+    EXPECT_EQ(broker_.yields_to(late), !fenced);
+  }
+  broker_.on_heartbeat(now_, answer(true, true));
+  EXPECT_TRUE(broker_.yields_to(late));
+}
+
 TEST_F(BrokerLifecycleTest, S112_controlled_shutdown_asks_until_it_may_go) {
   broker_.start(now_);
   broker_.set_ready(now_);

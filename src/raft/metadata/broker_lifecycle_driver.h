@@ -42,6 +42,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   // RaftListener; add it to raft after the controller.
   void on_leader_change(const LeaderAndEpoch& leader) override;
 
+  bool yields_to(const BrokerRegistration& later) const { return broker_.yields_to(later); }
   BrokerState state() const { return broker_.state(); }
   BrokerEpoch epoch() const { return broker_.epoch(); }
 
