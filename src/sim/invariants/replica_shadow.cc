@@ -128,7 +128,7 @@ ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem&
   if (had == log_end || log_end == start_) return change;
   const std::vector<Log::SegmentInfo> segments = log.segments();
   for (size_t i = 0; i < segments.size(); ++i) {
-    if (i + 1 < segments.size() && segments[i + 1].base.value <= had) continue;
+    if (i + 1 < segments.size() && segments[i + 1].base.value <= std::max(start_, had)) continue;
     const Log::SegmentInfo& segment = segments[i];
     const bool is_last_known = !batches_.empty() && batches_.back().segment == segment.base.value &&
                                batches_.back().revision == segment.revision;
