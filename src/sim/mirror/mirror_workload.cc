@@ -131,7 +131,10 @@ class MirrorWorkload final : public Workload {
     awaits_absence_ = false;
     cluster_.crash(node, Crash::kProcessKill);
     cluster_.world().after(from_ms(clients_.prng.between(3000, 8000)),
-                           [&cluster = cluster_, &node] { cluster.start(node); });
+                           [&cluster = cluster_, &node, losses = node.machine->disk().power_losses()] {
+                             // An outage decides itself which nodes return.
+                             if (node.machine->disk().power_losses() == losses) cluster.start(node);
+                           });
   }
 
   void count_placeholders() {
