@@ -127,7 +127,7 @@ Status Reader::take_error(const TopicPartitionName& name, ErrorCode error,
   const std::string text = fmt::format("{}-{}", name.topic, name.partition);
   if (error == ErrorCode::kOffsetOutOfRange) {
     const OffsetQuery query{name.topic, name.partition, kEarliest};
-    TRY_ASSIGN(const auto found, find_offsets(cluster_, std::span(&query, 1)));
+    TRY_ASSIGN(const auto found, await_offsets(cluster_, std::span(&query, 1)));
     Position& position = positions_[name];
     const std::optional<int64_t> first = found.front().known();
     if (!first || position.next >= *first)

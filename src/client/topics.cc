@@ -121,6 +121,15 @@ class OffsetSearch {
     return fmt::format("the offsets of {}-{} ({})", first.topic, first.partition, error_name(error()));
   }
 
+  void await_elections() { awaits_elections_ = true; }
+  Result<std::vector<FoundOffset>> run() && {
+    for (Retry retry(cluster_); !open_.empty();) {
+      TRY(round());
+      if (!open_.empty() && !retry.again(error(), awaited())) break;
+    }
+    return std::move(found_);
+  }
+
   // Asks each leader for what is still open. With `unresponsive`, as find_offsets_quickly() describes.
   Status round(std::set<BrokerId>* unresponsive = nullptr) {
     TRY_ASSIGN(const auto topics, named_topics(cluster_, names()));
@@ -159,9 +168,9 @@ class OffsetSearch {
  private:
   using Key = std::tuple<int64_t, std::string_view, int32_t>;
 
-  static bool passes(ErrorCode error) {
+  bool passes(ErrorCode error) const {
     return is_retriable(error) && error != ErrorCode::kUnknownTopicOrPartition &&
-           error != ErrorCode::kLeaderNotAvailable;
+           (awaits_elections_ || error != ErrorCode::kLeaderNotAvailable);
   }
 
   // Sends each leader an empty Metadata request. One that fails the version handshake before it is unreachable.
@@ -226,6 +235,7 @@ class OffsetSearch {
   Cluster& cluster_;
   std::span<const OffsetQuery> queries_;
   const bool read_committed_;
+  bool awaits_elections_ = false;
   std::vector<FoundOffset> found_;
   std::map<Key, size_t> open_;  // indexes of queries
 };
@@ -234,13 +244,14 @@ class OffsetSearch {
 
 Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const OffsetQuery> queries,
                                               bool read_committed) {
+  return OffsetSearch(cluster, queries, read_committed).run();
+}
+
+Result<std::vector<FoundOffset>> await_offsets(Cluster& cluster, std::span<const OffsetQuery> queries,
+                                               bool read_committed) {
   OffsetSearch search(cluster, queries, read_committed);
-  if (queries.empty()) return std::move(search).found();
-  for (Retry retry(cluster);;) {
-    TRY(search.round());
-    if (search.error() == ErrorCode::kNone || !retry.again(search.error(), search.awaited()))
-      return std::move(search).found();
-  }
+  search.await_elections();
+  return std::move(search).run();
 }
 
 Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,

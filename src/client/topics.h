@@ -68,6 +68,9 @@ struct FoundOffset {
 // LEADER_NOT_AVAILABLE.
 Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const OffsetQuery> queries,
                                               bool read_committed = false);
+// Like find_offsets(), but also waits for an election until the timeout is over.
+Result<std::vector<FoundOffset>> await_offsets(Cluster& cluster, std::span<const OffsetQuery> queries,
+                                               bool read_committed = false);
 // Like find_offsets(), but a leader that cannot be reached within the cluster's short timeout is added to `unresponsive`,
 // and its queries keep an error. A leader that is reached gets the whole timeout; exceeding that fails the call.
 Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,

@@ -37,7 +37,7 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
     queries.push_back({name.topic, name.partition, kLatest});
     if (by_time) queries.push_back({name.topic, name.partition, range.from.number});
   }
-  TRY_ASSIGN(const auto found, find_offsets(cluster, queries, range.reader.read_committed));
+  TRY_ASSIGN(const auto found, await_offsets(cluster, queries, range.reader.read_committed));
   for (size_t i = 0; i < found.size(); ++i)
     if (found[i].error != ErrorCode::kNone)
       return std::unexpected(answer_error(fmt::format("{}-{}", queries[i].topic, queries[i].partition),

@@ -93,6 +93,13 @@ def cli_names_the_partition_and_the_broker_that_it_waits_for(context):
     assert '"waits_for":["broker 2 ' in moldau(at, "controller", "partition", "lonely", "1", "--format", "json").stdout
     assert "waits for" not in moldau(at, "controller", "partition", "lonely", "0").stdout
     assert "waiting for lonely-1 to accept" in run([MOLDAU, "produce", "lonely", "-p", "1", "-b", at, "--timeout", "3"], input=b"x\n").stderr
+    latecomer = Process([MOLDAU, "consume", "lonely", "--exit", "-b", at, "--timeout", "1m"], context.folder / "latecomer")
+    try:
+        latecomer.wait_for_line("waiting for the offsets of lonely-1", 60)
+        cluster.brokers[2].start()
+        assert latecomer.wait(60) == 0 and "first" in latecomer.output(), latecomer.output()
+    finally:
+        latecomer.kill9()
 
 
 @case()
