@@ -42,7 +42,7 @@ class AssignmentContinuity {
   void on_empty_log() { in_doubt_ = false, was_empty_ = true; }
   // No offset was committed without a clean member, so compaction has not passed its end. That standing may rest on the
   // claim of an old copy, so it counts only while the leader's high watermark agrees.
-  bool may_be_outdated() const { return !was_empty_ && (!last_.clean_member || lacks_committed_); }
+  bool may_be_outdated() const { return !was_empty_ && !(last_.clean_member && has_committed_); }
   // The recovery of the metadata raises each leader epoch by kEpochsPerHistory.
   bool predates_rollback(LeaderEpoch last_of_log) const {
     return history_number(last_.leader_epoch) > history_number(last_of_log);
@@ -54,7 +54,7 @@ class AssignmentContinuity {
     OffsetAndEpoch first_batch;  // its base offset; kNoLeaderEpoch if there is none
   };
   void on_response(const Response& response) {
-    lacks_committed_ = response.own_end.offset < response.high_watermark;
+    has_committed_ = response.own_end.offset >= response.high_watermark;
     if (watched_from_.epoch != response.epoch && response.high_watermark >= Offset(0))
       watched_from_ = {response.high_watermark, response.epoch};
   }
@@ -74,7 +74,7 @@ class AssignmentContinuity {
   OffsetAndEpoch watched_from_{Offset(0), kNoLeaderEpoch};  // the first high watermark of that leader
   bool in_doubt_ = false;
   bool was_empty_ = false;
-  bool lacks_committed_ = false;
+  bool has_committed_ = false;  // by the last response; unknown before the first
   bool has_unchecked_tail_ = false;
 };
 

@@ -62,6 +62,7 @@ TEST(AssignmentContinuity, ARollbackOfTheMetadataMayHaveUndoneARemoval) {
 TEST(AssignmentContinuity, AMemberThatLacksCommittedRecordsMayBeOutdated) {
   AssignmentContinuity continuity;
   continuity.observe({.member = true, .clean_member = true});
+  EXPECT_TRUE(continuity.may_be_outdated()) << "a stop before the first fetch must keep the doubt";
   for (const int end : {50, 49}) {
     continuity.on_response({LeaderEpoch(1), Offset(50), {Offset(end), LeaderEpoch(0)}, {}});
     EXPECT_EQ(continuity.may_be_outdated(), end < 50);
