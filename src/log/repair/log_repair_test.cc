@@ -444,11 +444,12 @@ TEST(LogRepairTest, AWalkFindsABatchThatTheWrongLengthOfADamagedOneCovers) {
   EXPECT_EQ(walked_batches(bytes), std::vector{second});
 }
 
-TEST(LogRepairTest, NoFlippedBitTurnsAValueIntoABatch) {
+void expect_no_batch_in_a_value(Codec codec) {
   const std::vector<uint8_t> next = test::make_batch({.base_offset = 1});
   std::vector<uint8_t> bytes = test::make_batch({.value_bytes = 400});
   const int64_t second = std::ssize(bytes);
   std::ranges::copy(next, bytes.end() - 256);  // where a length ends that has lost one bit
+  bytes[22] = static_cast<uint8_t>(codec);     // a codec stores incompressible bytes as they are
   store_be<uint32_t>(bytes.data() + 17, crc32c(Bytes(bytes).subspan(kCrcCoverageStart)));
   test::append_to(bytes, next);
   for (size_t bit = 0; bit < 800; ++bit) {
@@ -457,6 +458,11 @@ TEST(LogRepairTest, NoFlippedBitTurnsAValueIntoABatch) {
     for (const int64_t position : walked_batches(damaged))
       EXPECT_TRUE(position == 0 || position == second) << bit;
   }
+}
+
+TEST(LogRepairTest, NoFlippedBitTurnsAValueIntoABatch) {
+  expect_no_batch_in_a_value(Codec::kNone);
+  expect_no_batch_in_a_value(Codec::kLz4);
 }
 
 TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {

@@ -38,7 +38,8 @@ SegmentWalk::SegmentWalk(JudgeRules rules, int64_t from, int64_t to, BatchJudge:
     : judge_(std::move(rules), from, std::move(visitor)),
       position_(from),
       to_(to),
-      search_budget_((4 * (to - from)) + (256 << 20)) {
+      search_budget_((4 * (to - from)) + (256 << 20)),
+      end_budget_(std::min(2 * (to - from), 8 * kUnlikelyBatchBytes)) {
   block_bytes_ = std::clamp(to - from, kWalkPageBytes, block_bytes_);
 }
 
@@ -163,6 +164,24 @@ io::IoResult<int64_t> SegmentWalk::end_of_records() {
   return lands ? at : 0;
 }
 
+// Where the checksum of the bad batch at the position matches, or 0. It does not cover the length and the magic.
+io::IoResult<int64_t> SegmentWalk::end_by_sum() {
+  TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
+  if (head.size() < kBatchHeaderSize || BatchHeader(head.data()).record_count() <= 0) return 0;
+  const uint32_t stored = BatchHeader(head.data()).crc();
+  const int64_t last = position_ + std::min(kUnlikelyBatchBytes, end_budget_);
+  uint32_t crc = crc32c(head.first(kBatchHeaderSize).subspan(kCrcCoverageStart));
+  for (int64_t at = position_ + static_cast<int64_t>(kBatchHeaderSize); at < last; --end_budget_) {
+    TRY_ASSIGN(const Bytes next, bytes_at(at++, 1));
+    if (next.empty()) break;
+    crc = crc32c_extend(crc, next.first(1));
+    if (crc != stored) continue;
+    TRY_ASSIGN(const bool lands, is_boundary(at));
+    if (lands) return at;
+  }
+  return 0;
+}
+
 io::IoStatus SegmentWalk::step() {
   TRY_ASSIGN(const std::string_view problem, take_batch());
   if (problem.empty()) return {};
@@ -179,8 +198,12 @@ io::IoStatus SegmentWalk::step() {
     TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
     if (lands) bad.end = position_ + frame->size;
   }
-  TRY_ASSIGN(const int64_t by_records, end_of_records());
-  if (by_records > 0 && (bad.magic == kMagic2 || bad.end == 0)) bad.end = by_records;
+  if (bad.magic == kMagic2 || bad.end == 0) {
+    auto by_content = end_of_records();
+    if (by_content == 0) by_content = end_by_sum();
+    TRY_ASSIGN(const int64_t end, std::move(by_content));
+    if (end > 0) bad.end = end;
+  }
   bad_ = bad;
   ++position_;
   return {};

@@ -34,7 +34,7 @@ class SegmentWalk {
  private:
   struct BadBatch {
     int64_t position = 0;
-    int64_t end = 0;  // by its records or else its length field, if another batch begins there
+    int64_t end = 0;  // by its records, its checksum or else its length field, if another batch begins there
     uint32_t crc = 0;
     int8_t magic = kMagic2;
   };
@@ -46,6 +46,7 @@ class SegmentWalk {
   io::IoResult<std::string_view> take_batch();
   io::IoStatus read_through(int64_t end);
   io::IoResult<int64_t> end_of_records();
+  io::IoResult<int64_t> end_by_sum();
   io::IoStatus step();
   io::IoStatus search();
 
@@ -57,6 +58,7 @@ class SegmentWalk {
   int64_t limit_ = INT64_MAX;
   int64_t block_bytes_ = 256 << 10;
   int64_t search_budget_;        // bytes of checksums that may turn out wrong
+  int64_t end_budget_;           // bytes that end_by_sum() may still read
   std::optional<BadBatch> bad_;  // set: searching for the next batch
   std::unique_ptr<uint8_t[]> block_;
   int64_t block_begin_ = 0, block_end_ = 0;
