@@ -13,6 +13,7 @@ namespace {
 
 // Of a start that knows no leader: pre-votes make it harmless.
 constexpr Duration kFirstElectionWithin = std::chrono::milliseconds(100);
+constexpr Duration kLongestRestartWait = std::chrono::seconds(5);
 
 // R7
 std::optional<FreshVoter> restriction(const Quorum::Start& start) {
@@ -55,6 +56,11 @@ Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& 
   const BrokerId self = q.start_.self.id;
   if (!is_planted(PlantedBug::kFreshVoterVotesAtOnce)) q.fresh_ = restriction(q.start_);
   restrict_after_recovery(q.fresh_, q.start_, log_end, q.epoch_);
+  // The followers of a silent leader ask for votes after the fetch timeout.
+  if (q.start_.restarted && q.is_voter())
+    q.restarted_ = {
+        voters.size() - 1, now,
+        std::min(q.start_.times.fetch_timeout + q.start_.times.election_timeout, kLongestRestartWait)};
   if (stored && stored_epoch == q.epoch_) {
     if (stored->voted_for != kNoBroker) q.voted_for_ = ReplicaKey{stored->voted_for, stored->voted_directory};
     if (stored->leader == self && q.may_stand()) {
@@ -147,7 +153,7 @@ Instant Quorum::next(Instant now) const {
           fetches && !fetching_ && fetch_not_before_ > now ? fetch_not_before_ : Instant::max();
       // One that holds back asks the others all the time, and looks again at each answer.
       const bool acts = (may_stand() && !holds_back(now)) || role_ == Role::kResigned;
-      return acts ? std::min(deadline_, fetch) : fetch;
+      return std::min(acts ? deadline_ : restarted_.next(now), fetch);
     }
   }
 }
@@ -207,13 +213,13 @@ void Quorum::leave_prospective(Instant now) {
   if (leader_ != kNoBroker && !leader_endpoints_.empty()) {
     role_ = Role::kFollower;
     has_fetched_ = false;
-    deadline_ = now + start_.times.fetch_timeout;
+    deadline_ = now + (restarted_.waits(now) ? soon() : start_.times.fetch_timeout);
     return;
   }
   role_ = Role::kUnattached;
   wait_for_election(now);
   // Of several that begin together the others may just not have heard from everybody yet. A pre-vote disturbs nobody.
-  if (fresh_) deadline_ = now + soon();
+  if (compares_logs(now)) deadline_ = now + soon();
 }
 
 void Quorum::become_candidate(Instant now) {
@@ -288,6 +294,7 @@ void Quorum::on_durable(Offset end) {
 void Quorum::leader_committed() {
   out_.committed = high_watermark_ = progress_->high_watermark();
   fresh_.reset();  // a majority has what it has
+  restarted_ = {};
 }
 
 void Quorum::set_voters(const VoterSet& voters, bool dynamic, bool leaving, Instant now) {

@@ -25,7 +25,7 @@
 //   R6  nobody starts an election, which would depose a leader, before a majority has said that it would vote for it
 //   R7  a voter that was never formatted, or lost its log, neither stands nor votes before it knows enough (fresh_voter.h)
 //   R8  a voter whose log has lost records to damage votes as if it still had them, and is no candidate until it has them again
-//   (R3 and R4: leader_progress.h)
+//   (R3 and R4: leader_progress.h; PresentLogsCount: restarted_voter.h)
 #pragma once
 #include <optional>
 #include <vector>
@@ -38,6 +38,7 @@
 #include "raft/fresh_voter.h"
 #include "raft/leader_progress.h"
 #include "raft/quorum_messages.h"
+#include "raft/restarted_voter.h"
 
 namespace moldau {
 
@@ -65,6 +66,7 @@ class Quorum {
     std::string listener;  // whose endpoint of a voter this node uses: the first of controller.listener.names
     bool fresh = false;    // a voter that was never formatted; in a static quorum
     bool lost_log = false;         // a formatted controller whose metadata log was removed
+    bool restarted = false;        // its log is from an earlier process
     OffsetAndEpoch flushed_end{};  // how far the log once reached (R8)
     QuorumTimes times;
     Xoshiro::State seed{1};
@@ -138,6 +140,7 @@ class Quorum {
   const std::optional<FreshVoter>& fresh() const {
     return fresh_;
   }  // none: it is a voter like any other, or no voter
+  bool compares_logs(Instant now) const { return fresh_ || restarted_.waits(now); }
   bool is_leaving() const { return start_.leaving; }
   const VoterSet& voters() const { return start_.voters; }
   // Where a voter is reached, first where this node does; empty: nobody knows.
@@ -152,7 +155,8 @@ class Quorum {
   bool step(Instant now);  // true: the role changed, there may be more
   bool stand_if_due(Instant now);
   bool holds_back(Instant now) const {
-    return !is_up_to_date(log_end_, start_.flushed_end) || (fresh_ && !fresh_->may_stand(log_end_, now));
+    return !is_up_to_date(log_end_, start_.flushed_end) || (fresh_ && !fresh_->may_stand(log_end_, now)) ||
+           !restarted_.may_elect(log_end_, now);
   }
   void ask_votes(Instant now);
   void become_unattached(LeaderEpoch epoch, Instant now);
@@ -185,6 +189,7 @@ class Quorum {
   std::optional<Offset> high_watermark_;
   std::optional<ElectionState> persisted_;
   std::optional<FreshVoter> fresh_;
+  RestartedVoter restarted_;
 
   Instant deadline_ = Instant::max();  // of the election, of the leader's silence, of a pause: by the role
   Ballot ballot_;

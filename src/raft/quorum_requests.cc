@@ -16,15 +16,18 @@ constexpr int kElectionsToYield = 5;
 // ---- requests
 
 void Quorum::on_voter_heard(BrokerId voter, bool formatted, const OffsetAndEpoch& log_end, Instant now) {
-  if (!fresh_ || voter == start_.self.id || !start_.voters.find(voter)) return;
-  const bool complete = fresh_->hear(voter, formatted, log_end, now);
-  if (complete && role_ == Role::kUnattached) deadline_ = now + soon();
+  if (voter == start_.self.id || !start_.voters.find(voter)) return;
+  bool complete = restarted_.hear(voter, log_end);
+  if (fresh_) complete = fresh_->hear(voter, formatted, log_end, now);
+  if (complete && (role_ == Role::kUnattached || (role_ == Role::kFollower && now >= deadline_)))
+    deadline_ = now + soon();
 }
 
 // As Kafka 4 decides it, role by role: a pre-vote is granted by whoever has no live leader. Other than in Kafka, one that follows
 // without a vote hasn't either once its leader is silent: the voters that it doesn't know yet may need its vote.
 bool Quorum::may_vote(const VoteRequest& request, Instant now) const {
   if (fresh_ && !fresh_->may_grant(request.log_end)) return false;
+  if (!restarted_.may_elect(request.log_end, now)) return false;
   const bool current =
       is_up_to_date(request.log_end, log_end_) && is_up_to_date(request.log_end, start_.flushed_end);
   switch (role_) {
@@ -219,6 +222,9 @@ void Quorum::on_fetch_lost(Instant now) {
   fetch_not_before_ = now + start_.times.retry_backoff;
   // Nobody tells an observer of a new leader, and its broker's session runs meanwhile: after a second failure it asks the others.
   if (role_ == Role::kFollower && !may_stand() && !std::exchange(has_fetched_, false)) deadline_ = now;
+  // The other voters may have restarted too, and wait to hear of this log.
+  if (role_ == Role::kFollower && restarted_.waits(now) && !has_fetched_)
+    deadline_ = std::min(deadline_, now + soon());
 }
 
 // A process that has ended refuses connections: no need to sit out the fetch timeout, as Kafka does. A wrong guess deposes nobody
@@ -235,7 +241,9 @@ void Quorum::on_fetch_disconnected(Instant now) {
 
 void Quorum::on_leader_high_watermark(LeaderEpoch epoch, Offset high_watermark) {
   if (role_ != Role::kFollower || epoch != epoch_) return;
-  if (fresh_ && high_watermark >= Offset(0) && log_end_.offset >= high_watermark) {
+  const bool caught_up = high_watermark >= Offset(0) && log_end_.offset >= high_watermark;
+  if (caught_up) restarted_ = {};
+  if (fresh_ && caught_up) {
     fresh_.reset();
     out_.committed = high_watermark_;  // who waited for this is told, though no more is committed than before
   }

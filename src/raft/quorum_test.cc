@@ -390,5 +390,25 @@ TEST(QuorumTest, ASuccessorAsksAgainIfItsPreVoteOvertookTheResignation) {
   EXPECT_EQ(polled(quorum, kStart + milliseconds(100)).votes.at(0).first, BrokerId(3));
 }
 
+TEST(QuorumTest, a_restarted_voter_waits_a_bounded_time_for_the_longest_log) {
+  const OffsetAndEpoch own{Offset(5), LeaderEpoch(1)}, committed{Offset(9), LeaderEpoch(1)};
+  Quorum quorum = *Quorum::restore({.self = {kSelf, {}}, .voters = voters(3), .restarted = true},
+                                   std::nullopt, own, kStart);
+  const auto grants = [&](int id, const OffsetAndEpoch& end, Instant now) {
+    quorum.on_voter_heard(BrokerId(id), true, end, now);
+    return quorum.on_vote({{BrokerId(id), {}}, end.epoch, end, true}, now).granted;
+  };
+  EXPECT_FALSE(grants(2, own, kStart));
+  EXPECT_TRUE(
+      Quorum(quorum).on_vote({{BrokerId(2), {}}, own.epoch, own, true}, kStart + milliseconds(3000)).granted)
+      << "voter 3 is dead";
+  EXPECT_TRUE(grants(3, committed, kStart));
+  EXPECT_FALSE(grants(2, own, kStart));
+  EXPECT_TRUE(polled(quorum, kStart + milliseconds(8999)).votes.empty());
+  EXPECT_EQ(quorum.next(kStart), kStart + milliseconds(3000));
+  EXPECT_FALSE(grants(2, own, kStart + milliseconds(8999)));
+  EXPECT_TRUE(grants(2, own, kStart + milliseconds(9000)));
+}
+
 }  // namespace
 }  // namespace moldau

@@ -62,7 +62,7 @@ ErrorCode ClusterCheck::check(const RaftSender& sender) {
   }
   if (!core_.quorum.voters().find(sender.id)) return error;
   core_.cluster.note(sender.id, sender.cluster_id, sender.knows_own_levels);
-  if (sender.log_end && core_.quorum.fresh())
+  if (sender.log_end && core_.quorum.compares_logs(core_.now()))
     core_.enter([this, sender] {
       core_.quorum.on_voter_heard(sender.id, sender.cluster_id.has_value(), *sender.log_end, core_.now());
     });

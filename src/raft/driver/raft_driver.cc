@@ -51,6 +51,7 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const
       .listener = options.listener,
       .fresh = !options.cluster_id && !history.is_dynamic(),
       .lost_log = lost_log,
+      .restarted = recovered.end().offset > Offset(0),
       .flushed_end = recovered.flushed.get(),
       .times = options.times,
       .seed = seed_from(runtime.random())};

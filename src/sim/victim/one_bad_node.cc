@@ -144,6 +144,11 @@ void check_one_bad_node(ClusterWorld& cluster, ClientWorld& clients, const Recor
 
 bool has_met_forgetful_voter(ClusterWorld& cluster) {
   if (cluster.report().clean() || !cluster.rare().counts().contains(kVoterMayForget)) return false;
+  // An earlier copy is harmless while the other voters can be reached.
+  const auto& counts = cluster.rare().counts();
+  if (!counts.contains("victim: a second process") &&
+      !counts.contains("path: a restarted voter stops waiting"))
+    return false;
   const auto& [invariant, text] = cluster.report().violations().front();
   if (invariant != "I9" && !text.contains("leads the quorum") &&
       !text.contains("refusing to follow controller"))
