@@ -147,6 +147,12 @@ Status ProducerAppend::add_data(Pending& p, const BatchHeader& batch) {
     return fail(ErrorCode::kInvalidTxnState,
                 describe(p.id, first) + " sent a record outside of its open transaction");
 
+  // Its marker or its coordinator's record is lost. A commit of the new transaction would include it, and this forces an abort.
+  if (p.entry.in_transaction() && batch.producer_epoch() > p.entry.epoch &&
+      (rules_.origin == AppendOrigin::kClient || rules_.origin == AppendOrigin::kCoordinator))
+    return fail(ErrorCode::kInvalidTxnState,
+                describe(p.id, first) + " still has an open transaction of an earlier epoch");
+
   take_epoch(p.entry, batch.producer_epoch());
   remember(p.entry,
            {last_sequence_of(batch), batch.last_offset_delta(), batch.last_offset(), batch.max_timestamp()});
