@@ -238,6 +238,16 @@ TransactionPlan TransactionShard::plan_completion(std::string_view id,
   return {.next = std::move(next)};
 }
 
+TransactionPlan TransactionShard::plan_retirement(std::string_view id,
+                                                  const TransactionPlanInput& input) const {
+  const TransactionMetadata& current = *find(id);
+  if (current.producer.epoch.value == kMaxEpoch) return {};
+  TransactionPlan plan = decide(current, false, false, input);
+  plan.next->producer.epoch = ProducerEpoch(kMaxEpoch);
+  plan.next->last_epoch = kNoProducerEpoch;
+  return plan;
+}
+
 void TransactionShard::check_deadlines(WallMs now_ms, Instant now) {
   for (auto& [id, deadline] : open_) {
     if (!deadline.at) {

@@ -64,6 +64,9 @@ class TransactionShard {
   // ---- the coordinator's own steps
   // The id is in a Prepare state, and all its markers are acknowledged.
   TransactionPlan plan_completion(std::string_view id, const TransactionPlanInput& input) const;
+  // The id is in a Prepare state, but this log has lost later epochs. To be stored after the completion: an abort with the last
+  // epoch, which every partition accepts, and which ends the use of the producer id.
+  TransactionPlan plan_retirement(std::string_view id, const TransactionPlanInput& input) const;
   // Call before each timed_out(). A transaction gets its monotonic deadline at the first call that sees it (TS4).
   void check_deadlines(WallMs now_ms, Instant now);
   std::vector<std::string> timed_out(WallMs now_ms) const;

@@ -55,6 +55,11 @@ void AppendVerifier::verify(TransactionalWriter writer, int32_t sequence, Verify
   ASSERT(host_.lane.inside() && needs_verification(writer.producer, writer.mode));
   if (const ProducerEntry* known = log().producers().find(writer.producer.id);
       known && writer.producer.epoch < known->epoch) {
+    // A coordinator that accepts this has lost epochs. It learns that from its marker for this partition.
+    if (writer.mode == AddMode::kImplicit)
+      host_.verify_transaction(std::move(writer),
+                               {owner_.identity().topic, owner_.identity().id.partition.value},
+                               [](ErrorCode) {});
     return host_.lane.post(
         [done = std::move(done)]() mutable { done(ErrorCode::kInvalidProducerEpoch, kNoVerificationGuard); });
   }

@@ -100,7 +100,10 @@ void HostedTransactions::send_markers_when_committed(ShardOperation& operation, 
       return schedule_([this, id](ShardOperation& later) { send_markers_when_committed(later, id); });
     const TransactionMetadata& metadata = *shard_.find(id);
     p_.markers.deliver(marker_of(metadata, p_.identity.epoch), metadata.partitions, loaded_.watch(),
-                       [this, id] { schedule_([this, id](ShardOperation& later) { complete(later, id); }); });
+                       [this, id](bool outdated) {
+                         ending_.at(id).outdated = outdated;
+                         schedule_([this, id](ShardOperation& later) { complete(later, id); });
+                       });
   };
   if (is_planted(PlantedBug::kMarkersBeforeCommit)) return on_committed(ErrorCode::kNone);
   operation.when_committed(std::move(on_committed));
@@ -109,12 +112,22 @@ void HostedTransactions::send_markers_when_committed(ShardOperation& operation, 
 void HostedTransactions::complete(ShardOperation& operation, const std::string& id) {
   const Moment now = operation.now();
   TransactionMetadata next = *shard_.plan_completion(id, {now.wall_ms, feature_level_}).next;
+  std::optional<TransactionMetadata> retired;
+  if (ending_.at(id).outdated) retired = shard_.plan_retirement(id, {now.wall_ms, feature_level_}).next;
   const bool committed = next.state == TransactionState::kCompleteCommit;
   if (store(operation, id, std::move(next)) != ErrorCode::kNone)
     return deadlines_.set({Timer::kCompletion, id}, now.now + kCompletionRetry);
   ++(committed ? p_.counts.committed : p_.counts.aborted);
   deadlines_.cancel({Timer::kHold, id});
   std::vector<Request> held = std::move(ending_.extract(id).mapped().held);
+  if (retired && store(operation, id, std::move(*retired)) == ErrorCode::kNone) {
+    p_.logger.limited(io::Level::kWarn, "coordinator",
+                      fmt::format("a partition knows a later epoch of transactional id {} than {}. Aborting "
+                                  "what its producer has left open; "
+                                  "the next producer gets a new producer id",
+                                  quote(id), p_.identity.name));
+    begin_ending(operation, id);
+  }
   update_gauges();
   submit_all(operation, std::move(held));
 }

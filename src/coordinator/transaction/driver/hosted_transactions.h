@@ -63,6 +63,7 @@ class HostedTransactions final : public Shard {
   using Deadline = std::pair<Timer, std::string>;  // the last two belong to a transactional id
   struct Ending {
     bool holds_requests = true;
+    bool outdated = false;      // a partition knows a later epoch
     std::vector<Request> held;  // they would get CONCURRENT_TRANSACTIONS
   };
 

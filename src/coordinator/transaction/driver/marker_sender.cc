@@ -72,8 +72,8 @@ MarkerSender::MarkerSender(const ChannelParts& parts, ports::TransactionsPort& l
       counts_(counts) {}
 
 void MarkerSender::deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
-                           io::Lifetime::Watch sender, io::Task done) {
-  if (partitions.empty()) return done();
+                           io::Lifetime::Watch sender, std::move_only_function<void(bool)> done) {
+  if (partitions.empty()) return done(false);
   const auto transaction = std::make_shared<PendingMarker::Transaction>(
       PendingMarker::Transaction{marker, std::move(sender), partitions.size(), std::move(done)});
   for (const NamedPartition& partition : partitions) submit({transaction, partition});
@@ -119,12 +119,15 @@ void MarkerSender::send(ports::Peer* peer, const std::vector<PendingMarker>& ite
       });
 }
 
-// No error ends the attempts. TRANSACTION_COORDINATOR_FENCED means that this shard is about to be unloaded.
+// Only INVALID_PRODUCER_EPOCH is final. TRANSACTION_COORDINATOR_FENCED means that this shard is about to be unloaded.
 void MarkerSender::on_result(PendingMarker item, ErrorCode error) {
   PendingMarker::Transaction& transaction = *item.transaction;
   if (!transaction.sender.alive()) return;
-  if (error == ErrorCode::kNone || is_planted(PlantedBug::kDropsFailedMarker)) {
-    if (--transaction.missing == 0) transaction.done();
+  // The coordinator's log has lost its tail, or this shard is replaced and cannot commit the completion.
+  const bool outdated = error == ErrorCode::kInvalidProducerEpoch;
+  transaction.outdated |= outdated;
+  if (error == ErrorCode::kNone || outdated || is_planted(PlantedBug::kDropsFailedMarker)) {
+    if (--transaction.missing == 0) transaction.done(transaction.outdated);
     return;
   }
   reached<"transaction marker retried">();

@@ -1,5 +1,5 @@
 // MarkerSender: gets the markers of decided transactions into their partitions, with WriteTxnMarkers. It retries each partition
-// until its leader acknowledges the marker, the topic is deleted, or the shard that sent it is unloaded.
+// until its leader acknowledges the marker or knows a later producer epoch, the topic is deleted, or the shard that sent it is unloaded.
 // Owner: one lane.
 #pragma once
 #include <deque>
@@ -15,7 +15,8 @@ struct PendingMarker {
     TransactionMarker marker;
     io::Lifetime::Watch sender;
     size_t missing = 0;  // partitions
-    io::Task done;
+    std::move_only_function<void(bool outdated)> done;
+    bool outdated = false;  // a partition knows a later epoch of the producer
   };
   std::shared_ptr<Transaction> transaction;
   NamedPartition partition;
@@ -28,7 +29,7 @@ class MarkerSender final : public LeaderChannel<PendingMarker> {
 
   // `done` runs once all partitions have the marker, unless `sender` ends first. Without partitions it runs at once.
   void deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
-               io::Lifetime::Watch sender, io::Task done);
+               io::Lifetime::Watch sender, std::move_only_function<void(bool outdated)> done);
 
  private:
   std::expected<ItemDestination, ErrorCode> destination_of(const PendingMarker& item) const override;
