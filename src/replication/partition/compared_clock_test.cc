@@ -33,6 +33,7 @@ TEST(ComparedClock, AJumpAfterTheComparisonNeitherExpiresDataNorAgesRecords) {
   clock.compare(kCompared, kNoon, kNoon);
   EXPECT_EQ(clock.expiry_ms(kSecondLater, kNoon + kMonthMs), kNoon + 1000);
   EXPECT_EQ(clock.stamp_ms(kSecondLater, kNoon - kMonthMs), kNoon + 1000);
+  EXPECT_EQ(clock.stamp_ms(kSecondLater, kNoon + kMonthMs), kNoon + 1000);
 }
 
 TEST(ComparedClock, OneWrongClockAmongTheOthersChangesNothing) {

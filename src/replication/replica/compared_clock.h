@@ -3,7 +3,7 @@
 //
 // Invariants
 //   TwoClocksExpire  data expires only if another node's clock agrees, or there is no other node
-//   NoOldStamps      a record is not stamped with a time that all other nodes, at least two, have left behind
+//   NoLoneStamps     a record is not stamped with a time that is far from those of all other nodes, at least two
 #pragma once
 #include <atomic>
 #include <cstdint>
@@ -37,6 +37,7 @@ class ComparedClock {
   WallMs stamp_ms(Instant now, WallMs own) const {
     const int64_t earliest = earliest_;
     if (earliest == kNoOther) return own;
+    if (const WallMs confirmed = expiry_ms(now, own); confirmed != 0 && confirmed < own) return confirmed;
     const WallMs other = earliest + monotonic_ms(now);
     return ms_between(own, other) > kToleranceMs ? other : own;
   }
