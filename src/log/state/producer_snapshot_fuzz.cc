@@ -20,6 +20,7 @@ void restore(ProducerState& state, Bytes content) {
   const auto entries = parse_producer_snapshot(content);
   if (!entries) return;
   for (const SnapshotEntry& entry : *entries) state.restore(entry.id, entry.state, kNow);
+  state.limit_last_seen(kNow);
 }
 
 void check(Bytes content) {

@@ -115,6 +115,10 @@ void ProducerState::remove_expired(WallMs now_ms, int64_t expiration_ms) {
                  [&](const auto& running) { return now_ms - running.second.started_ms >= expiration_ms; });
 }
 
+void ProducerState::limit_last_seen(WallMs now_ms) {
+  for (auto& [id, entry] : producers_) entry.last_seen_ms = std::min(entry.last_seen_ms, now_ms);
+}
+
 void ProducerState::clear() {
   producers_.clear();
   ongoing_.clear();
@@ -126,7 +130,7 @@ void ProducerState::restore(ProducerId id, const ProducerEntry& entry, WallMs no
   auto [at, fresh] = producers_.try_emplace(id, entry);
   if (!fresh) return;
   ProducerEntry& restored = at->second;
-  if (restored.last_seen_ms < 0 || restored.last_seen_ms > now_ms) restored.last_seen_ms = now_ms;
+  if (restored.last_seen_ms < 0) restored.last_seen_ms = now_ms;
   // Two open transactions can't begin at one offset: the file would be wrong, and P2 has to hold all the same.
   if (restored.in_transaction() && !ongoing_.try_emplace(restored.transaction_start, id).second)
     restored.transaction_start = Offset(-1);

@@ -104,8 +104,10 @@ class ProducerState {
                                        bool supports_epoch_bump, WallMs now_ms);
 
   void remove_expired(WallMs now_ms, int64_t expiration_ms);
+  // Lowers later times, so that they expire too. A start cannot do that: its clock is not compared yet.
+  void limit_last_seen(WallMs now_ms);
   void clear();  // forgets everything but running verifications
-  // From a snapshot. Its timestamp becomes last_seen_ms, at most now; none (-1) counts as now.
+  // From a snapshot. Its timestamp becomes last_seen_ms; none (-1) counts as now.
   void restore(ProducerId id, const ProducerEntry& entry, WallMs now_ms);
   // A batch just before the earliest that is remembered; does nothing if it isn't, or if five are remembered.
   void recall(ProducerId id, ProducerEpoch epoch, const ProducerBatch& batch);

@@ -256,5 +256,15 @@ TEST(ProducerSnapshot, RoundTripAndDamage) {
   }
 }
 
+TEST(RestoredProducers, AStartWithAClockThatIsBehindDoesNotAgeThem) {
+  ProducerState state;
+  state.restore(ProducerId(1), {.epoch = ProducerEpoch(0), .last_seen_ms = 5000}, 1000);
+  state.remove_expired(5000, 100);
+  EXPECT_TRUE(state.find(ProducerId(1)));
+  state.limit_last_seen(2000);
+  state.remove_expired(2100, 100);
+  EXPECT_FALSE(state.find(ProducerId(1)));
+}
+
 }  // namespace
 }  // namespace moldau

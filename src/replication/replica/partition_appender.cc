@@ -324,8 +324,9 @@ void PartitionAppender::note_refusal(const AppendCall& call, ErrorCode error) {
 void PartitionAppender::expire_producers() {
   retriable_refusals_.remove_expired(host_.lane.clock().now(), ProducerRefusals::kRetryWait);
   refusals_.remove_expired(host_.lane.clock().now(), from_ms(owner_.options().log.producer_id_expiration_ms));
-  if (owner_.has_log())
-    log().producers().remove_expired(host_.expiry_ms(), owner_.options().log.producer_id_expiration_ms);
+  if (!owner_.has_log()) return;
+  if (host_.expiry_ms() != 0) log().producers().limit_last_seen(host_.stamp_ms());
+  log().producers().remove_expired(host_.expiry_ms(), owner_.options().log.producer_id_expiration_ms);
 }
 
 Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGuard guard,
