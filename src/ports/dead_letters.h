@@ -26,6 +26,7 @@ struct DeadLetters {
   std::vector<DeadLetter> each;  // at least one, by ascending offset
   std::string topic;             // errors.deadletterqueue.topic.name; not empty, and not validated yet
   bool copy_record = false;      // errors.deadletterqueue.copy.record.enable
+  WallMs timestamp = 0;
 };
 
 class DeadLettersPort {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "replication/partition/partition_lane.h"
 
 namespace moldau::delivery {
 
@@ -23,6 +24,7 @@ bool Archiver::advance(const Settings& settings) {
   const Due due = window_.due_dead_letters(max_records_);
   if (due.empty()) return false;
   ports::DeadLetters letters{key_, {}, settings.dead_letter_topic, settings.copy_records};
+  letters.timestamp = host_.partitions.host()->stamp_ms();
   for (const Window::Undeliverable& records : due)
     for (Offset offset = records.first; offset < records.end; ++offset)
       letters.each.push_back(

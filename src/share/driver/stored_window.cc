@@ -142,6 +142,11 @@ void StoredWindow::load(const ShareState& stored) {
   const Log* log = matching_log(stored);
   if (!log) return;
   window_.emplace(settings_.rules, host_.counts, stored, stored.start_offset);
+  if (!settings_.dead_letter_topic.empty() && !settings_.rules.dead_letters)
+    host_.logger.limited(
+        io::Level::kWarn, "broker",
+        host_.describe(key_) +
+            " writes no dead letters until you run `moldau features upgrade --feature share.version=2`");
   if (window_->end() > log->log_end())
     host_.logger.limited(io::Level::kWarn, "broker",
                          fmt::format("{} has reached offset {}, but the log ends at {}. "
@@ -189,7 +194,7 @@ void StoredWindow::find_initial_offset(const ShareState& stored) {
                         found.offset >= Offset(0) ? found.offset : latest);
         on_success();
       }));
-  const WallMs timestamp = settings_.initial_timestamp(host_.lane.clock().wall_ms());
+  const WallMs timestamp = settings_.initial_timestamp(host_.partitions.host()->stamp_ms());
   if (const auto found = partition->reader().find_offset({key_.partition, timestamp, epoch_}, later))
     later.take()(*found);
 }

@@ -45,7 +45,7 @@ void LetterAttempt::next_batch() {
   if (!*found) return create_topic();
   destination_ = **found;
   options_.source_topic = source->name;
-  options_.timestamp = host_.lane.clock().wall_ms();
+  options_.timestamp = letters_.timestamp;
   options_.max_bytes = destination_.max_batch_bytes;
   if (!letters_.copy_record) return build(letters_.last(), {});
   if (std::exchange(omit_next_copy_, false)) return build(letters_.first(), {});
