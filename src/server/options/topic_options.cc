@@ -121,6 +121,9 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
     out.log.retention_ms = out.log.retention_bytes = -1;
     out.log.cleanup_delete = true;
     out.log.cleanup_compact = false;
+  } else if (traits.is_system && !out.log.cleanup_compact) {  // retention would delete live state
+    out.log.cleanup_delete = false;
+    out.log.cleanup_compact = true;
   }
   if (auto mark = mirror::TopicMark::read(image, topic)) {
     if (mark->state != mirror::State::kStopped) follow_source_cleanup(out.log);
