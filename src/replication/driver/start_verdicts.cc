@@ -51,6 +51,10 @@ StartVerdicts::StartVerdicts(LocalReplicas& replicas, const Checkpoints& checkpo
   claim_open_ = previous_epoch_.value >= 0;
   if (!claim_open_) previous_epoch_ = epoch_of_clean_stop(p_.directories);
   if (previous_epoch_.value >= 0) claim_ = claim_open_ ? StopClaim::kCrash : StopClaim::kClean;
+  for (size_t root = 0; root < p_.directories.roots(); ++root)
+    for (const FoundLog& log : p_.directories.root(root).found())
+      if (log.parsed.kind == LogDirectoryKind::kStray && log.topic_id)
+        strays_.insert({*log.topic_id, log.parsed.partition});
 }
 
 bool StartVerdicts::claim_synced(std::span<const SyncedTopic> topics) {
@@ -80,6 +84,7 @@ ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const Hoste
           directory == kLostDirectory || (!directory.is_reserved() && !p_.directories.root_of(directory)),
       .log_end = found.log ? std::optional(found.log->log_end()) : std::nullopt,
       .partial_copy = found.partial_copy,
+      .set_aside = strays_.contains(id),
       .damaged = found.log && !found.log->damage().ranges().empty(),
       .listed_end = found.log ? found.log->damage().lost_end() : Offset(0)};
   // The witness knows logs by their topic ids.
@@ -108,6 +113,10 @@ ReplicaVerdict StartVerdicts::judge(const TopicPartition& id, const HostedLog& w
                            "can restore them",
                            path(), verdict.committed.value,
                            found.log ? fmt::format("ends at {}", end.value) : "is missing"));
+  if (verdict.missing && evidence.set_aside)
+    p_.logger.warn("log", path() +
+                              " was renamed to -stray under other metadata. If no other replica has its "
+                              "records, stop the broker and rename it back");
   if (!must_report_loss(evidence, verdict,
                         standing_at_start(replicas_.image(), *replicas_.assigned(id), p_.self)))
     return verdict;

@@ -55,7 +55,7 @@ class StartVerdicts {
   const Checkpoints& checkpoints_;
   StopClaim claim_ = StopClaim::kNone;
   BrokerEpoch previous_epoch_{-1};
-  std::set<TopicPartition> synced_;
+  std::set<TopicPartition> synced_, strays_;
   bool claim_open_ = false;  // it was made before recovery could confirm it
   std::string refutation_;
   std::set<TopicPartition> incomplete_;

@@ -27,7 +27,7 @@ ReplicaVerdict judge_replica(const ReplicaEvidence& evidence) {
   verdict.committed = std::max(e.high_watermark.value_or(Offset(0)), e.witnessed_high_watermark);
   verdict.known_end = known_end_of(e, verdict.committed);
   const bool is_short = e.log_end.value_or(Offset(0)) < verdict.known_end;
-  verdict.missing = !e.log_end && (is_short || e.directory_gone);
+  verdict.missing = !e.log_end && (is_short || e.directory_gone || e.set_aside);
   if (is_short || verdict.missing || e.partial_copy)
     verdict.completeness = Completeness::kIncomplete;
   else if (is_proven_whole(e))

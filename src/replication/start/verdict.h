@@ -24,6 +24,7 @@ struct ReplicaEvidence {
   bool directory_gone = false;    // the metadata has it in a directory that the broker lacks, or as lost
   std::optional<Offset> log_end;  // none: there is no log
   bool partial_copy = false;      // the log is the target of a move that had not finished
+  bool set_aside = false;         // a -stray directory has its topic id
   bool damaged = false;
   Offset listed_end{0};  // from the manifest, if the log no longer reaches it
   // From the checkpoint files; none: they have no entry.
