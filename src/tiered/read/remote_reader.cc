@@ -9,6 +9,7 @@
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "metadata/cluster_image.h"
+#include "metadata/topic_names.h"
 #include "tiered/read/deletion_checks.h"
 #include "tiered/read/disputed_segments.h"
 
@@ -154,6 +155,7 @@ void RemoteReader::set_topics(TopicNames names) {
 }
 
 void RemoteReader::apply(std::shared_ptr<const ClusterImage> image, BrokerId self) {
+  lacks_catalog_ = !image->topic(kRemoteLogMetadataTopic);
   confirmed_.keep_partitions([&](const TopicPartition& id) {
     const PartitionRegistration* partition = image->partition(id);
     return partition && partition->replicas.contains(self);
@@ -430,6 +432,7 @@ void RemoteReader::find_uploaded_log(io::Lane& from, const TopicPartition& parti
     const auto not_loaded =
         fail(ErrorCode::kReplicaNotAvailable, "the metadata of remote segments is not loaded yet");
     if (!is_running()) return done(not_loaded);
+    if (lacks_catalog_) return done(std::optional<UploadedLog>());
     started_->catalog.catch_up(
         partition,
         lifetime_.guard([this, partition, not_loaded, done = std::move(done)](const Status& status) mutable {

@@ -98,6 +98,7 @@ class RemoteReader final : public ports::RemoteLogs {
   std::map<uint64_t, std::unique_ptr<Searching>> searches_;
   uint64_t last_search_ = 0;
   bool closed_ = false;
+  bool lacks_catalog_ = false;  // the cluster has never tiered a topic
 
   // Copies of the catalog's tables for other lanes.
   mutable std::mutex tables_mutex_;
