@@ -26,6 +26,8 @@ class RestorePlanner {
       PartitionRestore& partition = plan_.partitions[index];
       plan_.unused_segments += std::ssize(found.segments);
       TRY(read_end_state({topic, {id, index}}, found, partition));
+      report_fork(found, "the newest segment in " + partition_key_prefix(prefix_, {topic, {id, index}}),
+                  partition.epochs);
       choose_segments(found, partition);
       if (partition.end < found.uploaded_end)
         partition.gaps.push_back({partition.end, found.uploaded_end - 1});
@@ -90,9 +92,9 @@ class RestorePlanner {
   }
 
   // A leader removes the notes of earlier epochs. If one is back, with uploads that the later leader never had, two have led at once.
-  void report_fork(const Found& earlier, const std::string& key, const LeaderNote& later) {
-    const auto fork = std::ranges::upper_bound(later.lineage, earlier.noted_epoch, {}, &EpochEntry::epoch);
-    if (fork == later.lineage.end() || earlier.uploaded_end <= fork->start) return;
+  void report_fork(const Found& earlier, const std::string& key, Lineage later) {
+    const auto fork = std::ranges::upper_bound(later, earlier.noted_epoch, {}, &EpochEntry::epoch);
+    if (fork == later.end() || earlier.uploaded_end <= fork->start) return;
     plan_.damage.push_back(
         fmt::format("{}: it discards the offsets {} to {}, which the leader of epoch {} has uploaded. If it "
                     "stems from a restore beside the running cluster, delete it and that restore's uploads",
@@ -111,7 +113,7 @@ class RestorePlanner {
       if (index < 0 || *number.ptr != '/') return {};
       TRY_ASSIGN(LeaderNote note, parse_leader_note(text));
       Found& found = found_[PartitionId(index)];
-      report_fork(found, key, note);
+      report_fork(found, key, note.lineage);
       found = {note.log_start, true, note.lineage, {}, {}, note.epoch, note.uploaded_end};
       plan_.highest_epoch = std::max(plan_.highest_epoch, note.epoch);
       count = std::max(count, note.partition_count);

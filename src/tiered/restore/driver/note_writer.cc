@@ -43,7 +43,7 @@ struct NoteRemoval {
         ports::StoreError{ports::StoreError::Cause::kRejected,
                           "the store has the note of a later leader, " + later +
                               ". If the topic was restored into another cluster, stop that cluster without "
-                              "deleting the topic, and delete the note"});
+                              "deleting the topic, and delete the note and that cluster's uploads"});
   }
 
   void finish(const ports::StoreStatus& status) { std::exchange(done, nullptr)(status); }
