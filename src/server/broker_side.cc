@@ -115,7 +115,7 @@ void BrokerSide::attach(RaftDriver& raft) {
 }
 
 void BrokerSide::start(const std::string& cluster_id) {
-  if (const Status started = tier_ ? tier_->start(cluster_id) : Status(); !started)
+  if (const Status started = tier_ ? tier_->start(cluster_id, former_replicas_.topics()) : Status(); !started)
     return events_.on_failed(started.error());
   lifecycle_->set_cluster_id(cluster_id);
   lifecycle_->start();

@@ -2,6 +2,7 @@
 // the tier lane. No call here waits for the store. Owner: the control lane.
 #pragma once
 #include <memory>
+#include <set>
 
 #include "config/properties.h"
 #include "io/reserve/reserving_file_system.h"
@@ -34,7 +35,7 @@ class TierSide {
   ~TierSide();
 
   // Fails only for a wrong configuration.
-  Status start(const std::string& cluster_id);
+  Status start(const std::string& cluster_id, const std::set<Uuid>& former_topics);
   // The first delta is that from an empty image.
   void apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta);
   void describe(std::function<void(ports::TierStatus)> done);

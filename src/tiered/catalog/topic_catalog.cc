@@ -34,6 +34,10 @@ struct TopicCatalog::Running {
         lifetime.guard([this](io::IoResult<CatalogSnapshot> snapshot) {
           if (snapshot && snapshot->header.cluster_id == parts.cluster_id) {
             tables.resume(snapshot->header.positions, std::move(snapshot->state));
+            // The snapshot may have outlived the metadata log in which it saw the topics.
+            std::erase_if(snapshot->header.topics, [this](const auto& known) {
+              return parts.former_topics && !parts.former_topics->contains(known.first);
+            });
             topics.resume(std::move(snapshot->header.topics));
           } else if (!snapshot && snapshot.error().kind != io::IoError::Kind::kNotFound) {
             parts.runtime.logger().warn("tiered",

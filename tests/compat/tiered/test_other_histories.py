@@ -1,0 +1,59 @@
+"""The bucket outlives the metadata that described it."""
+import shutil
+
+from compat.tiered.support import LATEST, PATIENCE_S, TIERED, bucket, listed, objects, tiered_cluster, write
+from compat.tiered.test_bucket_as_replica import note_with_end, replace_cluster, upload_30_of_35
+from harness.cluster import Cluster
+from harness.commands import moldau
+from harness.processes import run
+from harness.topics import create, create_on
+from harness.waiting import wait_until
+
+
+def restore(node):
+    return moldau(node, "topic", "restore", "t", "--yes", "--config", node.folder / "server.properties", check=False)
+
+
+def test_a_new_metadata_log_does_not_prove_that_a_topic_was_deleted(context):
+    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
+    create_on(node, "later", [1], configs=TIERED)
+    cache = node.data / "remote-log-metadata.cache"
+    wait_until(lambda: cache.exists() and b"later" in cache.read_bytes(), PATIENCE_S, "a snapshot")
+    node.stop()
+    for folder in node.data.glob("*-[0-9]*"):
+        shutil.move(folder, node.folder)
+    create_on(node.start(), "other", *[[1]] * 50, configs=TIERED)  # the new log passes the end of the old one
+    wait_until(lambda: not objects(context, "t") or "nothing proves" in node.log.read_text(), 150, "the sweeper's verdict")
+    assert len(objects(context, "t")) == 9
+
+
+def test_a_recovered_cluster_that_has_never_tiered_a_topic_serves(context):
+    store = {"remote.log.storage.system.enable": "true", "rsm.config.storage.root": str(bucket(context))}
+    cluster = Cluster(context, ["moldau"] * 2, "moldau", store).start()
+    node = cluster.brokers[1]
+    create(cluster, "t", [1, 2])
+    write(node, "t", 0, 5)
+    cluster.stop()
+    run([node.program, "quorum", "recover", "--without", "1,2", "--config", cluster.controller.write_properties()], check=True)
+    cluster.controller.launch()
+    for broker in cluster.brokers.values():
+        broker.start()
+    leader = cluster.wait_for("t", lambda partition: partition["leader_id"] > 0, "a leader")[0]["leader_id"]
+    assert listed(cluster.brokers[leader], "t", LATEST) == 5
+
+
+def test_a_restore_refuses_the_uploads_of_a_rehearsal_whose_note_is_gone(context):
+    cluster = tiered_cluster(context).start()
+    node = upload_30_of_35(cluster, [1], TIERED)
+    note_with_end(context, 30)
+    second = tiered_cluster(context, prefix="second").start().brokers[1]
+    assert restore(second).returncode == 0
+    write(second, "t", 30, 45)
+    foreign = note_with_end(context, 40)
+    second.stop()
+    foreign.unlink()
+    write(node, "t", 35, 45)
+    note_with_end(context, 40)
+    replace_cluster(cluster)
+    done = restore(node)
+    assert done.returncode == 1 and "it discards the offsets 30 to 39" in done.stdout + done.stderr
