@@ -129,7 +129,10 @@ bool UncleanRecovery::has_waited_with(Consent consent, Instant now) const {
   const bool timed_out = waited >= view_.options.session_timeout;
   if (consent == Consent::kRequested) return timed_out || !awaits_active_broker();
   if (std::ranges::all_of(replicas_, has_reported) && best()->electable) return true;
-  return timed_out && (!awaits_running_broker(now) || waited >= view_.options.unclean_recovery_timeout);
+  // A broker that has become active just before the limit still needs a heartbeat for its report.
+  const Duration limit = std::max(view_.options.unclean_recovery_timeout, view_.options.session_timeout) +
+                         (awaits_active_broker() ? view_.options.session_timeout : Duration(0));
+  return timed_out && (!awaits_running_broker(now) || waited >= limit);
 }
 
 const Replica* UncleanRecovery::winner(Consent consent, Instant now) const {
