@@ -18,6 +18,7 @@ namespace {
 // may exceed segment.index.bytes by the entries of one write, as on a follower.
 constexpr int64_t kMinWritesPerSegment = 16;
 constexpr int64_t kMaxTimestampSpreadMs = 1000;
+constexpr Duration kMaxWaitForProducerState = std::chrono::seconds(10);
 
 // Within one append, the log checks the sequence numbers only of producers that it knew before.
 bool is_new_producer(const Log& log, ProducerId producer) {
@@ -89,7 +90,7 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
   ProduceRules rules = rules_for(appends.front().call);
   WallMs first_timestamp = -1;
   for (const BundledAppend& append : appends) {
-    if (refuse_append(append.call)) return false;
+    if (refuse_append(append.call) || log().damage().doubt()) return false;
     rules.request_version = append.call.produce_version;
     const auto verdict = host_.validator.validate_if_cheap(append.call.batches, rules);
     if (!verdict || !*verdict) return false;
@@ -237,6 +238,17 @@ void PartitionAppender::finish_queued(Written written) {
 
 // ---- writing
 
+// Damage has hidden batches from the producer state, so their retries would be appended again. Another replica or the store usually
+// ends that within a second. The wait is bounded, because all copies may be damaged.
+bool PartitionAppender::awaits_producer_state() {
+  const LogDamage& damage = log().damage();
+  if (!damage.doubt() || damage.doubt()->end != kBeyondAnyOffset) return false;
+  if (!role_.leader()->has_followers() && !damage.lacks_first_snapshot()) return false;
+  const Instant now = host_.lane.clock().now();
+  if (std::exchange(doubted_in_, role_.epoch()) != role_.epoch()) doubted_since_ = now;
+  return now - doubted_since_ < kMaxWaitForProducerState;
+}
+
 // Empty: the pool is opening files, and nothing was written.
 std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendCall& call,
                                                                    ProduceVerdict& verdict,
@@ -249,6 +261,10 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
       outcome.problems.push_back({record.batch_index, std::move(record.message)});
     return Written{.outcome = std::move(outcome)};
   }
+  if (call.origin == AppendOrigin::kClient && verdict->producer_id.value >= 0 && awaits_producer_state())
+    return Written{.outcome = failed_append(
+                       {ErrorCode::kNotEnoughReplicas,
+                        owner_.name() + " is damaged, and cannot recognize retries until it is repaired"})};
   if (may_overtake(call)) {
     reached<"batch of an unknown producer held back">();
     // Every client retries this code. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal to some whose state has only expired.

@@ -77,6 +77,7 @@ class PartitionAppender {
   void finish_queued(Written written);
   std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);
   bool may_overtake(const AppendCall& call) const;
+  bool awaits_producer_state();
   void note_refusal(const AppendCall& call, ErrorCode error);
   std::optional<ports::AppendOutcome> acknowledge(const AppendCall& call, Written written,
                                                   AppendLater& later);
@@ -91,6 +92,8 @@ class PartitionAppender {
   AppendQueue appends_{host_.lane, host_.queued_append_bytes};
   ProducerRefusals refusals_;
   ProducerRefusals retriable_refusals_;  // also those from before this leader epoch
+  LeaderEpoch doubted_in_ = kNoLeaderEpoch;
+  Instant doubted_since_;
 };
 
 }  // namespace moldau
