@@ -75,8 +75,13 @@ void BatchJudge::decide() {
   }
   const bool is_either = has_undecidable_epoch(batch.frame);
   if (is_either) waiting_.pop_front();
-  if (is_either || has_wrong_epoch(batch.frame))
+  if (is_either || has_wrong_epoch(batch.frame)) {
+    // Its offsets are right, so no later batch has them.
+    std::erase_if(waiting_, [&](const ScannedBatch& later) {
+      return later.frame.base_offset <= batch.frame.last_offset;
+    });
     return add_bad_bytes(batch.position, "the leader epoch is wrong");
+  }
   close_range(batch.frame.base_offset, batch.position);
   next_ = batch.frame.next_offset();
   position_ = batch.end_position();

@@ -164,5 +164,20 @@ TEST(BatchJudge, ARaisedOffsetDoesNotVouchForTheRaisedOneBeforeIt) {
   }
 }
 
+TEST(BatchJudge, ABatchWithAWrongEpochKeepsItsOffsetsFromALoweredOne) {
+  JudgeRules rules{.base = Offset(0), .end = Offset(3)};
+  rules.epochs.assign(LeaderEpoch(0), Offset(0));
+  BatchJudge judge(rules, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}};
+  for (const int64_t offset : {0, 0, 2}) {
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    batch.frame.leader_epoch = LeaderEpoch(batch.position == 0 ? 4 : 0);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  EXPECT_EQ(judge.ranges().at(0).end, Offset(2));
+}
+
 }  // namespace
 }  // namespace moldau
