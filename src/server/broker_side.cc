@@ -112,10 +112,11 @@ void BrokerSide::attach(RaftDriver& raft) {
   parts_.follower.add_subscriber(*this);
   raft.add_listener(*lifecycle_);
   raft.add_listener(former_replicas_);
+  if (tier_) tier_->set_stored_metadata_end(raft.next_offset());
 }
 
 void BrokerSide::start(const std::string& cluster_id) {
-  if (const Status started = tier_ ? tier_->start(cluster_id, former_replicas_.topics()) : Status(); !started)
+  if (const Status started = tier_ ? tier_->start(cluster_id) : Status(); !started)
     return events_.on_failed(started.error());
   lifecycle_->set_cluster_id(cluster_id);
   lifecycle_->start();

@@ -25,12 +25,6 @@ class FormerReplicas final : public RaftListener {
            history_number(now.epoch) == history_number(then.epoch);
   }
 
-  std::set<Uuid> topics() const {
-    std::set<Uuid> ids;
-    for (const auto& [id, assigned] : stored_) ids.insert(id.topic_id);
-    return ids;
-  }
-
   void on_diverged(Offset end) override {
     std::erase_if(stored_, [&](const auto& replica) { return replica.second.offset >= end; });
   }

@@ -75,15 +75,15 @@ TierSide::TierSide(Parts parts)
 
 TierSide::~TierSide() = default;
 
-Status TierSide::start(const std::string& cluster_id, const std::set<Uuid>& former_topics) {
+Status TierSide::start(const std::string& cluster_id) {
   const config::StoreOptions& options = tier_->options.store;
   io::BlockingPool& pool = options.root.empty() ? p_.runtime.tier_pool() : p_.runtime.store_pool();
   TRY_ASSIGN(auto store, object_store::open_store(options, p_.runtime, lane_, pool,
                                                   p_.directories.front() + "/.tier-root"));
-  lane_.post([this, &tier = *tier_, store = std::move(store), id = cluster_id, former_topics]() mutable {
+  lane_.post([this, &tier = *tier_, store = std::move(store), id = cluster_id]() mutable {
     tier.store = std::move(store);
     tier.catalog.emplace(tiered::CatalogParts{p_.runtime, p_.peers, p_.controller, tier.options, p_.self,
-                                              p_.listener, id, p_.directories.front(), former_topics});
+                                              p_.listener, id, p_.directories.front(), stored_metadata_end_});
     tier.reader.start(*tier.store, *tier.catalog);
     tier.led.emplace(tiered::LedPartitions::Parts{p_.runtime, p_.partitions, *tier.store, *tier.catalog,
                                                   tier.options, p_.self});

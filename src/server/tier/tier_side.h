@@ -2,7 +2,6 @@
 // the tier lane. No call here waits for the store. Owner: the control lane.
 #pragma once
 #include <memory>
-#include <set>
 
 #include "config/properties.h"
 #include "io/reserve/reserving_file_system.h"
@@ -34,8 +33,10 @@ class TierSide {
   explicit TierSide(Parts parts);
   ~TierSide();
 
+  // Before start(): where this node's metadata log ended before it appended or fetched anything.
+  void set_stored_metadata_end(Offset end) { stored_metadata_end_ = end; }
   // Fails only for a wrong configuration.
-  Status start(const std::string& cluster_id, const std::set<Uuid>& former_topics);
+  Status start(const std::string& cluster_id);
   // The first delta is that from an empty image.
   void apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta);
   void describe(std::function<void(ports::TierStatus)> done);
@@ -49,6 +50,7 @@ class TierSide {
   const Parts p_;
   io::Lane& lane_;
   std::unique_ptr<OnTierLane> tier_;
+  Offset stored_metadata_end_{0};
 };
 
 }  // namespace moldau::server

@@ -1,8 +1,6 @@
 // What the classes of the catalog share. Owner of all of them: the tier lane.
 #pragma once
 #include <functional>
-#include <optional>
-#include <set>
 #include <string>
 
 #include "base/backoff.h"
@@ -22,9 +20,8 @@ struct CatalogParts {  // the references outlive the catalog
   BrokerId self;
   std::string listener;  // inter.broker.listener.name
   std::string cluster_id;
-  std::string directory;  // a log directory, for the snapshot
-  // The topics that this node's own metadata log had assigned to it at the start. nullopt: all.
-  std::optional<std::set<Uuid>> former_topics{};
+  std::string directory;                  // a log directory, for the snapshot
+  Offset stored_metadata_end{INT64_MAX};  // of this node's metadata log, at the start
 
   Instant now() const { return runtime.clock().now(); }
   // How long after its sender gave up a request may still change the store. With the defaults this is the 15 minutes for which S3

@@ -34,11 +34,7 @@ struct TopicCatalog::Running {
         lifetime.guard([this](io::IoResult<CatalogSnapshot> snapshot) {
           if (snapshot && snapshot->header.cluster_id == parts.cluster_id) {
             tables.resume(snapshot->header.positions, std::move(snapshot->state));
-            // The snapshot may have outlived the metadata log in which it saw the topics.
-            std::erase_if(snapshot->header.topics, [this](const auto& known) {
-              return parts.former_topics && !parts.former_topics->contains(known.first);
-            });
-            topics.resume(std::move(snapshot->header.topics));
+            resumed = std::move(snapshot->header);
           } else if (!snapshot && snapshot.error().kind != io::IoError::Kind::kNotFound) {
             parts.runtime.logger().warn("tiered",
                                         "reading all remote log metadata again: " + snapshot.error().message);
@@ -48,11 +44,23 @@ struct TopicCatalog::Running {
         }));
   }
 
+  // The snapshot may have outlived the metadata log in which it saw the topics. Their absence from another log proves nothing.
+  void resume_topics(CatalogSnapshotHeader header, const ClusterImage& image) {
+    const Uuid& catalog = header.positions.topic_id;
+    const bool is_replaced = !catalog.is_zero() && !image.topic(catalog);
+    const size_t dropped = std::erase_if(header.topics, [&](const auto& known) {
+      return is_replaced || known.second.seen_at.offset > parts.stored_metadata_end;
+    });
+    topics.resume(std::move(header.topics));
+    if (dropped > 0) save_alarm.soon();
+  }
+
   void apply(std::shared_ptr<const ClusterImage> image) {
     if (!has_loaded) {
       early_image = std::move(image);
       return;
     }
+    if (auto header = std::exchange(resumed, std::nullopt)) resume_topics(std::move(*header), *image);
     topic.apply(std::move(image));
     tables.on_image();
     segments.on_image();
@@ -86,6 +94,7 @@ struct TopicCatalog::Running {
   TopicSweeper topics;
   CatalogAlarm save_alarm;
   std::shared_ptr<const ClusterImage> early_image;
+  std::optional<CatalogSnapshotHeader> resumed;  // until the first image
   bool has_loaded = false;
   bool saving = false;
   io::Lifetime lifetime;

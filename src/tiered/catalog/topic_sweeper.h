@@ -2,8 +2,7 @@
 //
 // A topic that is missing from the image need not be deleted: the image may lag, or the metadata may come from a backup.
 // Invariant "proven deletion": segments are marked only if
-//   * this broker saw the topic, not during a restore, in an earlier image of the same history. After a start, its own metadata log
-//     must show that it had a replica; and
+//   * this broker saw the topic, not during a restore, in an earlier image of the same history and metadata log, and
 //   * the controller does not know the topic's id after the segments were read. A restore may have brought the id back.
 #pragma once
 
