@@ -43,7 +43,12 @@ void CompactionWorkload::check_replica(const RunUntil& run_until, const std::str
       scan_.is_abandoned |= is_moved();
       return scan_.position >= scan_.log_end;
     };
-    if (!run_until(has_ended))
+    // A quota makes the reader slow, so only a wait without progress fails.
+    for (int64_t before = -1; before < scan_.position && !has_ended();) {
+      before = scan_.position;
+      run_until(has_ended);
+    }
+    if (!has_ended())
       return violate(
           {"hanging transaction", fmt::format("reading stops at offset {} of {}", scan_.position, log_end)});
     if (scan_.is_abandoned) return;
