@@ -157,7 +157,9 @@ void add_reset_offsets(CommandLine& line) {
   app.add_flag("--to-current", options->to_current,
                "keep the committed offset; without one, use the end offset");
   app.add_option("--to-offset", options->to_offset, "reset to this offset")->check(CLI::NonNegativeNumber);
-  app.add_option("--shift-by", options->shift_by, "move forward by this many offsets, or back if negative");
+  app.add_option("--shift-by", options->shift_by,
+                 "move forward by this many offsets, or back if negative; without a committed offset, from "
+                 "the end offset");
   app.add_option("--to-datetime", options->to_datetime,
                  "reset to the first record at or after a time such as 2026-11-30T12:00:00.000");
   app.add_option("--by-duration", options->by_duration,
