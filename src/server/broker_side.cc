@@ -464,6 +464,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   if (DiskStalls& stalls = parts_.disks.stalls();
       stalls.longest() > Duration(0) && ends_a_leadership(change, options_.node_id))
     stalls.on_leaders_moved();
+  applied_.on_image(change, *directories_);
   if (tier_) tier_->apply(change.image, change.delta);
   replication_->apply(*change.image, *change.delta);
   synced_->begin_image(change.image, *change.delta);

@@ -32,6 +32,7 @@
 #include "replication/partition/slack_drain.h"
 #include "replication/repair/driver/repairs.h"
 #include "replication/synced/synced_topics.h"
+#include "server/applied_metadata.h"
 #include "server/disks/broker_disks.h"
 #include "server/mirror/mirrors.h"
 #include "server/replication_side.h"
@@ -123,6 +124,7 @@ class BrokerSide final : public ImageSubscriber {
   size_t offline_before_stop_ = 0;
   FormerReplicas former_replicas_{options_.node_id, std::move(parts_.storage.former_replicas),
                                   parts_.follower.replay()};
+  AppliedMetadata applied_{home_, options_, parts_.storage};
   std::unique_ptr<StrayLogs> strays_;
   std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<TierSide> tier_;

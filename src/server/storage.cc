@@ -12,6 +12,7 @@
 #include "raft/driver/raft_directory.h"
 #include "raft/metadata/stored_metadata.h"
 #include "raft/repair/file_repair.h"
+#include "server/applied_metadata.h"
 #include "server/storage_tiered.h"
 
 namespace moldau::server {
@@ -279,6 +280,7 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   raft.peers = peers;
   TRY_ASSIGN(storage.metadata_damage, repair_metadata_files(runtime, raft));
   TRY_ASSIGN(storage.raft, RaftDriver::open(runtime, raft));
+  TRY(check_applied_metadata(options, storage));
   storage.incarnation = runtime.random().uuid();
   if (options.is_broker && storage.directories.size() == options.log_dirs.size()) {
     storage.witness = CrashWitness(storage.directories, runtime.logger());

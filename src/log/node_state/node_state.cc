@@ -10,8 +10,8 @@ namespace moldau {
 namespace {
 
 constexpr size_t kSectionBytes = 4096;  // the last one has no limit
-constexpr std::array<std::string_view, 3> kSectionNames = {"scrub-position", "journal.damaged",
-                                                           "synced-topics"};
+constexpr std::array<std::string_view, 4> kSectionNames = {"scrub-position", "journal.damaged",
+                                                           "applied-metadata", "synced-topics"};
 
 size_t section_start(NodeState::Section section) {
   return static_cast<size_t>(section) * kSectionBytes;
@@ -56,6 +56,11 @@ io::IoResult<std::shared_ptr<io::File>> NodeState::overwrite(Section section, st
 
 io::IoStatus NodeState::set_scrub_position(std::string_view text) const {
   TRY(overwrite(Section::kScrubPosition, text));
+  return {};
+}
+
+io::IoStatus NodeState::set_applied_metadata(std::string_view text) const {
+  TRY(overwrite(Section::kAppliedMetadata, text));
   return {};
 }
 
