@@ -54,19 +54,22 @@ void ClusterIdDiscovery::probe(Duration timeout, QuorumProbe::Done done) {
       });
 }
 
-void ClusterIdDiscovery::check_first_start(std::function<void()> then) {
+void ClusterIdDiscovery::check_sole_voter(std::function<void()> then) {
   const RaftDriver& raft = *parts_.storage.raft;
   const Quorum& quorum = raft.quorum();
   const OffsetAndEpoch start = raft.snapshots().empty() ? kBootstrapSnapshot : raft.snapshots().back().id;
   // A former leader starts as kResigned, and a former candidate in a later epoch.
   const bool is_first = quorum.role() == Quorum::Role::kUnattached &&
                         OffsetAndEpoch{raft.next_offset(), quorum.epoch()} == start;
-  if (!is_first || !quorum.is_voter() || quorum.voters().size() > 1 || controllers_to_probe().empty())
-    return then();
+  if (!quorum.is_voter() || quorum.voters().size() > 1 || controllers_to_probe().empty()) return then();
   probe(raft.options().request_timeout,
-        [this, start, then = std::move(then)](const std::vector<ProbedController>& controllers) {
-          if (const Status alone = check_no_other_quorum(controllers, start.epoch); !alone)
-            return events_.on_failed(alone.error());
+        [this, is_first, known = quorum.leader(), led = quorum.role() == Quorum::Role::kResigned,
+         then = std::move(then)](const std::vector<ProbedController>& controllers) {
+          const Status alone =
+              is_first ? check_no_other_quorum(controllers, known.epoch)
+                       : check_no_later_leader(controllers,
+                                               {led ? parts_.options.node_id : known.leader, known.epoch});
+          if (!alone) return events_.on_failed(alone.error());
           parts_.runtime.logger().info(kComponent, "starting a quorum with this node as its only voter: " +
                                                        describe_responses(controllers));
           then();

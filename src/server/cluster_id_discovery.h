@@ -9,7 +9,7 @@
 //   D1  nothing is said in the name of a cluster before its id is committed, and in the directories
 //   D2  a node never changes its cluster: another id in the log is a fault, and the files stay as they are
 //   D3  while it waits, or, its id known, for a leader of the quorum, it says every 5 s what for
-//   D4  a sole voter asks the other controllers before it begins a quorum
+//   D4  a sole voter asks the other controllers before it begins or continues a quorum
 // Owner: the control lane.
 #pragma once
 #include <functional>
@@ -39,7 +39,7 @@ class ClusterIdDiscovery final : public RaftListener {
   // RaftListener; after the follower.
   Status on_commits_delivered() override;
   // Before raft starts (D4). Calls `then`, or on_failed; neither after stop().
-  void check_first_start(std::function<void()> then);
+  void check_sole_voter(std::function<void()> then);
   // When raft has started. on_known comes at once if the directories have the id.
   void start();
   void stop();  // also when the node has started: it has nothing to say any more

@@ -296,7 +296,7 @@ void Node::Core::on_storage(Result<Storage> opened) {
   controllers_->attach(*storage_->raft);
   if (options_.is_broker) build_broker();
   storage_->raft->add_listener(*log_server_);
-  discovery_->check_first_start([this] {
+  discovery_->check_sole_voter([this] {
     storage_->raft->start([this](const Error& error) { fail(error); });
     serve_controllers();
     discovery_->start();

@@ -57,6 +57,21 @@ Status check_no_other_quorum(const std::vector<ProbedController>& controllers, L
                   describe_responses(controllers)));
 }
 
+Status check_no_later_leader(const std::vector<ProbedController>& controllers, const EpochLeader& known) {
+  const auto is_later = [&](const ProbedController& one) {
+    if (!one.quorum || one.quorum->leader == kNoBroker || one.quorum->epoch < known.epoch) return false;
+    return one.quorum->epoch > known.epoch ||
+           (known.leader != kNoBroker && one.quorum->leader != known.leader);
+  };
+  if (std::ranges::none_of(controllers, is_later)) return {};
+  return invalid_config(fmt::format(
+      "by its disk, this node is the only voter in epoch {}, but {}. The disk is an earlier copy. Mount the "
+      "current one. Or, if the quorum has other voters, move __cluster_metadata-0 out of metadata.log.dir, "
+      "and start again. "
+      "Otherwise see moldau quorum recover in docs/operate/recover.md",
+      known.epoch.value, describe_responses(controllers)));
+}
+
 QuorumProbe::QuorumProbe(io::Lane& lane, ports::PeersPort& peers,
                          const std::vector<io::Endpoint>& controllers,
                          const std::optional<std::string>& cluster_id, Duration timeout, Done done)

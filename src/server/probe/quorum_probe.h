@@ -24,6 +24,10 @@ std::string describe_responses(const std::vector<ProbedController>& controllers)
 // this cluster, unless that is the one which a recovery replaces.
 Status check_no_other_quorum(const std::vector<ProbedController>& controllers, LeaderEpoch own);
 
+// For a sole voter that restarts: refuses if a controller names a leader that was elected without this disk, which is then an
+// earlier copy.
+Status check_no_later_leader(const std::vector<ProbedController>& controllers, const EpochLeader& known);
+
 class QuorumProbe {
  public:
   using Done = std::function<void(const std::vector<ProbedController>&)>;

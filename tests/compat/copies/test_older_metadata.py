@@ -1,9 +1,13 @@
-"""A single node starts with an earlier copy of its metadata disk."""
+"""An only voter starts with an earlier copy of its metadata disk."""
 import shutil
 
+from compat.copies.nodes import filled_topic, try_start
+from compat.copies.records import PATIENCE_S, expect_served
+from harness.cluster import Cluster
 from harness.commands import moldau
 from harness.processes import run
 from harness.topics import create_unreplicated, topic_metadata
+from harness.waiting import wait_until
 
 
 def stopped_with_older_metadata(context):
@@ -21,8 +25,7 @@ def stopped_with_older_metadata(context):
 
 def test_the_start_is_refused_and_its_advice_keeps_the_topic(context):
     node = stopped_with_older_metadata(context)
-    refused = run([node.program, "start", node.write_properties()], within=30)
-    assert refused.returncode != 0 and "moldau quorum recover" in refused.stdout + refused.stderr, refused
+    assert not try_start(node) and "moldau quorum recover" in node.log_tail()
     run([node.program, "quorum", "recover", "--config", node.write_properties()], check=True)
     assert moldau(node.start(30), "consume", "jobs", "--exit").stdout == "a\n"
 
@@ -38,3 +41,24 @@ def test_a_log_that_was_set_aside_is_not_replaced_by_an_empty_one(context):
     node.stop()
     next(node.data.glob("jobs-0.*-stray")).rename(node.data / "jobs-0")
     assert moldau(node.start(30), "consume", "jobs", "--exit").stdout == "a\n"
+
+
+def test_a_copy_from_before_the_other_voters_joined_begins_no_second_quorum(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, dynamic=True).start([1])
+    first, copy = cluster.brokers[1], context.folder / "copy"
+    first.stop()
+    shutil.copytree(first.data, copy)
+    first.start()
+    for number in (2, 3):
+        add = ("quorum", "add", str(number), "--listener", f"CONTROLLER://127.0.0.1:{cluster.brokers[number].start().controller_port}")
+        wait_until(lambda add=add: moldau(first, *add, check=False).returncode == 0, PATIENCE_S, "a new voter")
+    acknowledged = filled_topic(cluster, "orders", [1, 2, 3])
+    first.stop()
+    moldau(cluster.brokers[2], "topic", "create", "later")
+    shutil.rmtree(first.data)
+    copy.rename(first.data)
+    assert not try_start(first) and "The disk is an earlier copy" in first.log_tail()
+    shutil.rmtree(first.data / "__cluster_metadata-0")
+    first.start(30)
+    cluster.in_sync("orders", 3)
+    expect_served(cluster, "orders", acknowledged)
