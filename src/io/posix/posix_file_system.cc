@@ -21,10 +21,12 @@ namespace {
 
 class PosixFileLock final : public FileLock {
  public:
-  explicit PosixFileLock(Descriptor descriptor) : descriptor_(std::move(descriptor)) {}
+  PosixFileLock(Descriptor descriptor, std::shared_ptr<const HeldDirectories::Held> directory)
+      : descriptor_(std::move(descriptor)), directory_(std::move(directory)) {}
 
  private:
   Descriptor descriptor_;  // the lock goes when it is closed
+  std::shared_ptr<const HeldDirectories::Held> directory_;
 };
 
 struct CloseDirectory {
@@ -67,6 +69,7 @@ std::string holder(int descriptor) {
 
 IoResult<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
   const WatchedCall watched(path);
+  TRY(held_.check(path));
   int flags = O_CLOEXEC | (mode == OpenMode::kRead ? O_RDONLY : O_RDWR);
   if (mode == OpenMode::kCreate) flags |= O_CREAT;
   if (mode == OpenMode::kTruncate) flags |= O_CREAT | O_TRUNC;
@@ -108,6 +111,7 @@ IoResult<FileStatus> PosixFileSystem::status(const std::string& path) {
 
 IoStatus PosixFileSystem::set_modified(const std::string& path, WallMs modified_ms) {
   const WatchedCall watched(path);
+  TRY(held_.check(path));
   modified_ms = std::max<WallMs>(modified_ms, 0);
   const timespec times[] = {{0, UTIME_OMIT}, {modified_ms / 1000, modified_ms % 1000 * 1'000'000}};
   if (::utimensat(AT_FDCWD, path.c_str(), times, 0) == 0) return {};
@@ -134,6 +138,7 @@ IoResult<std::vector<DirectoryEntry>> PosixFileSystem::list(const std::string& d
 }
 
 IoStatus PosixFileSystem::create_directories(const std::string& path) {
+  TRY(held_.check(path));
   for (size_t end = 0; end != path.npos;) {
     end = path.find('/', end + 1);
     const std::string prefix = path.substr(0, end);
@@ -147,17 +152,20 @@ IoStatus PosixFileSystem::create_directories(const std::string& path) {
 
 IoStatus PosixFileSystem::rename(const std::string& from, const std::string& to) {
   const WatchedCall watched(from);
+  TRY(held_.check(from));
   if (::rename(from.c_str(), to.c_str()) == 0) return {};
   return system_error(errno, "rename " + from + " to " + to);
 }
 
 IoStatus PosixFileSystem::remove(const std::string& path) {
   const WatchedCall watched(path);
+  TRY(held_.check(path));
   if (std::remove(path.c_str()) == 0) return {};
   return system_error(errno, "remove " + path);
 }
 
 IoStatus PosixFileSystem::remove_all(const std::string& path) {
+  TRY(held_.check(path));
   std::error_code error;
   std::filesystem::remove_all(path, error);
   if (!error || error.value() == ENOTDIR) return {};
@@ -190,10 +198,13 @@ IoResult<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& pat
     // The number only improves a message.
     if (errno != ENOSPC && errno != EDQUOT) return system_error(errno, "write " + path);
   }
-  return std::make_unique<PosixFileLock>(std::move(descriptor));
+  const bool locks_directory = path.ends_with("/.lock");
+  return std::make_unique<PosixFileLock>(
+      std::move(descriptor), locks_directory ? held_.hold(path.substr(0, path.rfind('/'))) : nullptr);
 }
 
 IoResult<DiskSpace> PosixFileSystem::space(const std::string& path) {
+  TRY(held_.check(path));
   struct statfs state {};
   if (::statfs(path.c_str(), &state) != 0) return system_error(errno, path);
   const auto block = static_cast<int64_t>(state.f_frsize);

@@ -1,6 +1,7 @@
 // PosixFileSystem: the machine's. Any thread may call it.
 #pragma once
 #include "io/file_system.h"
+#include "io/posix/held_directories.h"
 
 namespace moldau::io {
 
@@ -23,6 +24,9 @@ class PosixFileSystem final : public FileSystem {
   IoResult<std::shared_ptr<KeptMemory>> kept_memory(const std::string& directory) override;
   IoResult<std::string> identity(const std::string& path) override;
   IoStatus check_write_back(const std::string& path) override;
+
+ private:
+  HeldDirectories held_;
 };
 
 }  // namespace moldau::io

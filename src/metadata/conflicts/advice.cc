@@ -19,8 +19,8 @@ std::string describe_conflict(std::string_view topic, PartitionId index,
 
 std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker) {
   return fmt::format(
-      "{}-{} is offline: broker {} has started without its log. Mount or restore the log directory, "
-      "and restart the broker. A log that was created while a disk was not mounted lies under its "
+      "{}-{} is offline: broker {} has started without its log. Stop the broker, mount or restore the log "
+      "directory, and start it. A log that was created while a disk was not mounted lies under its "
       "mount point. To give the log up, run `{}`",
       topic, index.value, broker.value, unclean_election_command(topic, index));
 }
