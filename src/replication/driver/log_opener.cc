@@ -79,12 +79,15 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
                        .starting = starting_,
                        .name_busy = replicas_.is_name_in_use(name),
                        .own_log = own_log(id, name) != nullptr,
-                       .future = starting_ && found_.has_future(name, id.topic_id),
+                       .future = (starting_ || replicas_.table().state(id) == LogState::kMissing) &&
+                                 found_.has_future(name, id.topic_id),
                        .unopened_directory = p_.directories.missing() > 0,
                        .lacks_store = replicas_.options_of(name.first).log.tiered() &&
                                       !replicas_.lane_of(id).host()->remote_logs};
   facts.other_logs = found_.current.count(name) > (facts.own_log ? 1U : 0U);
-  if (starting_ && !facts.own_log && !facts.future && !facts.unopened_directory && !verdicts_.contains(id)) {
+  // No other replica could complete the target of an unfinished move.
+  const bool may_be_missing = !facts.future || (partition->replicas.size() == 1 && !assigned_root(id));
+  if (starting_ && !facts.own_log && may_be_missing && !facts.unopened_directory && !verdicts_.contains(id)) {
     const auto [first, end] = found_.current.equal_range(name);
     const bool was_deleted = deleted_names_.contains(name) || std::any_of(first, end, [&](const auto& other) {
                                return parts_.remover.was_removed(replicas_.image(), other.second.log);
@@ -279,6 +282,8 @@ std::vector<std::pair<TopicPartition, DataDirectories::Place>> LogOpener::take_i
     const TopicPartition id{log.topic_id.value_or(Uuid()), name.second};
     if (replicas_.table().hosted(id))
       moves.emplace_back(id, DataDirectories::Place{root, log.name});
+    else if (replicas_.table().state(id) == LogState::kMissing)
+      found_.futures.emplace(name, found);
     else if (!log.topic_id && log.topic_id_problem.empty())  // its creation was interrupted
       parts_.remover.rename_and_remove({root, log.name}, 0, nullptr, [] {});
     else if (!replicas_.assigned(id))
@@ -333,7 +338,11 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
       found_.erase(name, entry.root);
       if (const PartitionRegistration* partition = replicas_.assigned(id)) {
         if (partition->replicas.size() > 1) doubt_impossible_epoch(**log, partition->leader_epoch);
-        verdicts_[id] = parts_.verdicts.judge(id, replicas_.table().log(id), {log->get(), partial_copy});
+        if (const auto given_up = verdicts_.find(id);
+            !starting_ && given_up != verdicts_.end() && given_up->second.missing)
+          given_up->second.missing = false;
+        else
+          verdicts_[id] = parts_.verdicts.judge(id, replicas_.table().log(id), {log->get(), partial_copy});
       }
       host(*hold, id, std::move(*log));
     } else if (!replicas_.is_closing() && p_.directories.may_heal(entry.root)) {

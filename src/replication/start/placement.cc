@@ -19,8 +19,8 @@ LogAction opening_action(const PlacementFacts& facts) {
   if (facts.name_busy) return LogAction::kKeepOffline;
   if (facts.own_log) return facts.other_logs ? LogAction::kSetAside : LogAction::kLoad;
   if (facts.starting && facts.unopened_directory) return LogAction::kLose;
-  if (facts.future) return facts.other_logs ? LogAction::kSetAside : LogAction::kPromote;
   if (facts.missing && facts.leader == LedBy::kNone) return LogAction::kKeepMissing;
+  if (facts.future) return facts.other_logs ? LogAction::kSetAside : LogAction::kPromote;
   if (facts.other_logs) return LogAction::kSetAside;
   if (facts.lacks_store) return LogAction::kKeepOffline;
   return facts.starting || facts.leader == LedBy::kSelf ? LogAction::kCreate : LogAction::kQueue;

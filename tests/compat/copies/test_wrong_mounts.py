@@ -1,11 +1,14 @@
 """A disk is absent, or is mounted, at the worst moment."""
 import contextlib
 
+import pytest
+
 from compat.copies.cases_missing_disks import directories, disk_of, expect_offline, with_two_disks
 from compat.copies.nodes import TWO_IN_SYNC, mount, new_cluster, unmount
-from compat.copies.records import PATIENCE_S, expect_served, try_write, write_many
+from compat.copies.records import PATIENCE_S, expect_served, served, try_write, write, write_many
+from harness.bodies_admin import BROKER
 from harness.commands import moldau
-from harness.topics import create, create_on
+from harness.topics import alter_configs, create, create_on
 from harness.waiting import wait_until
 
 
@@ -50,3 +53,25 @@ def test_a_disk_that_is_mounted_under_a_running_node_stays_untouched(context):
         try_write(node, "orders", b"new")
     wait_until(lambda: not node.alive, PATIENCE_S, "the exit")
     assert files() == before
+
+
+@pytest.mark.parametrize("returns", [True, False])
+def test_a_half_copied_move_waits_for_its_source_disk(context, returns):
+    cluster, broker, disk, acknowledged = only_replica(context)
+    alter_configs(broker.port, "1", {"replica.alter.log.dirs.io.max.bytes.per.second": "2000"}, BROKER)
+    acknowledged += [write(broker, "orders", bytes(1000)) for _ in range(200)]
+    target = next(path for path in broker.folder.glob("disk-?") if path != disk)
+    broker.call("AlterReplicaLogDirs", 2, {"dirs": [{"path": str(target), "topics": [{"name": "orders", "partitions": [0]}]}]})
+    wait_until(lambda: any(acknowledged[1].value in path.read_bytes() for path in target.glob("*-future/*.log")), PATIENCE_S, "a part")
+    broker.stop()
+    unmount(disk)
+    broker.start()
+    command = expect_offline(cluster, "orders")
+    if returns:
+        broker.stop()
+        mount(disk)
+        broker.start()
+        expect_served(cluster, "orders", acknowledged)
+    else:
+        moldau(cluster, *command)
+        assert served(cluster, "orders", write(broker, "orders", b"later").offset)[0] == acknowledged[0]
