@@ -117,6 +117,8 @@ class Log {
   }
   // The log start offset that the manifest has. LogOwner::write_manifest() raises it.
   Offset listed_log_start() const { return parts_.manifest->log_start(); }
+  // Only while no work of the log runs. After a clean stop, the last one may have no records.
+  const std::vector<EpochEntry>& listed_epochs() const { return parts_.manifest->content().state.epochs; }
   Offset active_base() const { return parts_.segments.active().base; }
   int64_t size() const { return parts_.segments.bytes(); }  // bytes of all segments
   int32_t segment_count() const { return static_cast<int32_t>(parts_.segments.count()); }

@@ -465,7 +465,8 @@ bool LogOpener::is_superseded(const TopicPartition& id, const Log& log) const {
   if (partition.replicas.size() > 1 || partition.has_leader() ||
       partition.directory_of(p_.self).is_reserved() || assigned_root(id))
     return false;
-  const auto last = log.leader_epochs().latest();
+  const auto last =
+      log.listed_epochs().empty() ? log.leader_epochs().latest() : std::optional(log.listed_epochs().back());
   return (!last || last->epoch.value + 1 < partition.leader_epoch.value) &&
          can_be_given_up(replicas_.image(), partition);
 }

@@ -75,3 +75,16 @@ def test_a_half_copied_move_waits_for_its_source_disk(context, returns):
     else:
         moldau(cluster, *command)
         assert served(cluster, "orders", write(broker, "orders", b"later").offset)[0] == acknowledged[0]
+
+
+def test_an_idle_log_that_is_moved_off_a_retired_disk_leads(context):
+    cluster, broker, disk, acknowledged = only_replica(context)
+    broker.stop()
+    broker.start()
+    expect_served(cluster, "orders", acknowledged)
+    broker.stop()
+    other = next(path for path in broker.folder.glob("disk-?") if path != disk)
+    (disk / "orders-0").rename(other / "orders-0")
+    broker.properties["log.dirs"] = str(other)
+    broker.start()
+    expect_served(cluster, "orders", acknowledged)
