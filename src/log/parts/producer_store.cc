@@ -10,7 +10,8 @@ std::vector<AbortedTransaction> replay_batch(ProducerState& state, const Scanned
   if (batch.frame.magic != kMagic2) return {};
   ProducerAppend append(state, {.origin = AppendOrigin::kReplication});
   (void)append.add(BatchHeader(batch.header), batch.marker);  // replication refuses nothing
-  const auto aborted = append.commit(now_ms);
+  // The clock may be behind. ProducerState::limit_last_seen() lowers a time that is too late.
+  const auto aborted = append.commit(std::max(now_ms, BatchHeader(batch.header).max_timestamp()));
   return {aborted.begin(), aborted.end()};
 }
 
