@@ -114,9 +114,10 @@ ReplicaVerdict StartVerdicts::judge(const TopicPartition& id, const HostedLog& w
                            path(), verdict.committed.value,
                            found.log ? fmt::format("ends at {}", end.value) : "is missing"));
   if (verdict.missing && evidence.set_aside)
-    p_.logger.warn("log", path() +
-                              " was renamed to -stray under other metadata. If no other replica has its "
-                              "records, stop the broker and rename it back");
+    p_.logger.warn("log",
+                   path() +
+                       " was renamed to -stray under other metadata. If no other replica has its "
+                       "records, stop the broker, move any directory of that name away, and rename it back");
   if (!must_report_loss(evidence, verdict,
                         standing_at_start(replicas_.image(), *replicas_.assigned(id), p_.self)))
     return verdict;
