@@ -141,6 +141,13 @@ Result<RecoveryPlan> plan_recovery(const NodeOptions& options, const RecoveryReq
     plan.recovered.notes.push_back(
         fmt::format("node {} has newer metadata than the backup; moldau quorum recover would use that",
                     newest.node.value));
+  for (const NodeBackup& node : request.nodes)
+    if (const BrokerRegistration* broker = plan.source.image.broker(node.node);
+        broker && !node.image.empty() && broker->epoch.value > node.image.offset().value)
+      plan.recovered.notes.push_back(fmt::format(
+          "the file of node {} does not know that node's last start. If it is an old file, make a new one: "
+          "otherwise partitions return to their former brokers, without their records",
+          node.node.value));
   plan.source.image.brokers().for_each(
       [&](BrokerId id, const BrokerRegistration&) { expected.insert(id.value); });
   for (const NodeBackup& node : request.nodes) expected.erase(node.node.value);
