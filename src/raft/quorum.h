@@ -66,7 +66,7 @@ class Quorum {
     std::string listener;  // whose endpoint of a voter this node uses: the first of controller.listener.names
     bool fresh = false;    // a voter that was never formatted; in a static quorum
     bool lost_log = false;         // a formatted controller whose metadata log was removed
-    bool restarted = false;        // its log is from an earlier process
+    bool restarted = false;        // its log or its formatting is from an earlier process
     OffsetAndEpoch flushed_end{};  // how far the log once reached (R8)
     QuorumTimes times;
     Xoshiro::State seed{1};

@@ -51,7 +51,7 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const
       .listener = options.listener,
       .fresh = !options.cluster_id && !history.is_dynamic(),
       .lost_log = lost_log,
-      .restarted = recovered.end().offset > Offset(0),
+      .restarted = recovered.end().offset > Offset(0) || options.cluster_id.has_value(),
       .flushed_end = recovered.flushed.get(),
       .times = options.times,
       .seed = seed_from(runtime.random())};

@@ -79,12 +79,21 @@ class DamagedQuorum : public test::QuorumOfDrivers {
       if (!process(i).repair().damage().ranges.empty()) return false;
     return true;
   }
+  bool all_are_flushed() {
+    for (int i = 1; i <= size(); ++i)
+      if (RaftDriver& raft = *process(i).raft();
+          raft.quorum().is_voter() && raft.parts().log.durable() < raft.next_offset())
+        return false;
+    return true;
+  }
   // The restart shows that the files are repaired, not only the memory.
   void expect_healed() {
     restart_missing();
     const bool healed = world().run_until([this] { return intact(); }, 60s);
     ASSERT_EQ(oracle.faults, std::vector<std::string>());
     ASSERT_TRUE(healed) << state();
+    // A power loss would tear records that a snapshot has overtaken, and that counts as new damage.
+    ASSERT_TRUE(world().run_until([this] { return all_are_flushed(); }, 60s));
     crash_all();
     restart_missing();
     ASSERT_TRUE(world().run_until([this] { return intact(); }, 60s)) << state();
