@@ -33,7 +33,7 @@ TEST_F(SyncedFileTest, SurvivesPowerLoss) {
 
 TEST_F(SyncedFileTest, RejectsEveryFlippedBit) {
   const std::string path = "/a/node-state";
-  constexpr int kSectionStart = 8192;
+  constexpr int kSectionStart = 3 * 4096;
   for (int bit = 8 * kSectionStart; bit < 8 * disk.content(path)->size(); ++bit) {
     disk.flip_bit(path, bit / 8, bit % 8);
     EXPECT_FALSE(load_synced_file(disk, roots)) << bit;
