@@ -85,8 +85,9 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
                        .lacks_store = replicas_.options_of(name.first).log.tiered() &&
                                       !replicas_.lane_of(id).host()->remote_logs};
   facts.other_logs = found_.current.count(name) > (facts.own_log ? 1U : 0U);
-  // No other replica could complete the target of an unfinished move.
-  const bool may_be_missing = !facts.future || (partition->replicas.size() == 1 && !assigned_root(id));
+  // No other replica could complete the target of an unfinished move. A swap renames the source to -delete first.
+  const bool may_be_missing = !facts.future || (partition->replicas.size() == 1 && !assigned_root(id) &&
+                                                !deleted_names_.contains(name));
   if (starting_ && !facts.own_log && may_be_missing && !facts.unopened_directory && !verdicts_.contains(id)) {
     const auto [first, end] = found_.current.equal_range(name);
     const bool was_deleted = deleted_names_.contains(name) || std::any_of(first, end, [&](const auto& other) {
