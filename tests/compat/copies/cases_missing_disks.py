@@ -1,57 +1,16 @@
 """A broker starts without a disk. Its replicas are rebuilt from a leader, or stay offline until the disk returns or the operator gives it up."""
-import re
 
 from compat.copies.nodes import SMALL_FETCHES, end_throttle, filled_topic, mount, new_cluster, throttle, unmount, wait_until_copying
-from compat.copies.records import PATIENCE_S, expect_kept, expect_served, served, try_write, write, write_many
+from compat.copies.records import PATIENCE_S, expect_kept, expect_served, served, write, write_many
+from compat.copies.two_disks import directories, disk_of, expect_offline, with_two_disks
 from harness.cases import case
-from harness.client import Connection
 from harness.cluster import stalled
 from harness.commands import moldau
-from harness.metadata_log import UNASSIGNED, MetadataLog
 from harness.topics import create, create_on
 from harness.waiting import wait_until
 
 REPLICAS = {"three": [1, 2, 3], "two": [2, 3]}
-OFFER = re.compile(r"moldau (elect unclean(?:\s+(?:orders|three|two|--all|(?:--partition|-p)\s+\d+))+)")
 QUICK_COMPACTION = {"cleanup.policy": "compact", "segment.ms": "100", "delete.retention.ms": "100", "min.cleanable.dirty.ratio": "0.01"}
-
-
-def with_two_disks(broker):
-    """The metadata log is on neither."""
-    disks = [broker.folder / name for name in ("disk-a", "disk-b")]
-    broker.properties |= {"log.dirs": ",".join(map(str, disks)), "metadata.log.dir": str(broker.data)}
-    return disks
-
-
-def disk_of(broker, topic):
-    return next(broker.folder.glob(f"disk-?/{topic}-0")).parent
-
-
-def directories(cluster, topic):
-    """The directory id of each replica, once the metadata names them all."""
-    with Connection(cluster.controller.port) as connection:
-        log = MetadataLog(connection)
-
-        def named():
-            log.follow()
-            found = log.image.partition(topic, 0).directories
-            return UNASSIGNED not in found and found
-        return wait_until(named, PATIENCE_S, f"the directories of {topic} in the metadata")
-
-
-def expect_offline(cluster, topic):
-    """Returns the arguments of the command that `cluster health` offers."""
-    for number, broker in cluster.brokers.items():
-        assert not try_write(broker, topic, b"refused"), f"broker {number} takes writes to {topic} without its log"
-    cluster.wait_for(topic, lambda p: p["leader_id"] == -1, f"that {topic} is offline", PATIENCE_S)
-    health = None
-
-    def offered():
-        nonlocal health
-        health = moldau(cluster, "cluster", "health", check=False)
-        commands = [command.split() for command in OFFER.findall(health.stdout)]
-        return health.returncode != 0 and next((words for words in commands if topic in words or "--all" in words), None)
-    return wait_until(offered, PATIENCE_S, lambda: f"a failed health check that offers an unclean election of {topic}: {health}")
 
 
 def expect_empty_after(command, cluster, topic, replicas):

@@ -3,10 +3,11 @@ import contextlib
 
 import pytest
 
-from compat.copies.cases_missing_disks import directories, disk_of, expect_offline, with_two_disks
+from compat.copies.two_disks import directories, disk_of, expect_offline, with_two_disks
 from compat.copies.nodes import TWO_IN_SYNC, mount, new_cluster, unmount
 from compat.copies.records import PATIENCE_S, expect_served, served, try_write, write, write_many
 from harness.bodies_admin import BROKER
+from harness.client import Closed
 from harness.commands import moldau
 from harness.topics import alter_configs, create, create_on
 from harness.waiting import wait_until
@@ -27,7 +28,7 @@ def test_the_empty_target_of_a_reassignment_does_not_replace_a_missing_disk(cont
     unmount(disk)
     broker.start()
     moldau(cluster, "reassign", "start", "orders", "--to", "2")
-    wait_until(lambda: "missing log directory" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
+    wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
     expect_offline(cluster, "orders")
     broker.stop()
     mount(disk)
@@ -49,7 +50,7 @@ def test_a_disk_that_is_mounted_under_a_running_node_stays_untouched(context):
     create_on(node.start(), "orders", [1])
     node.data.rename(node.folder / "hidden")
     node.data.with_suffix(".unmounted").rename(node.data)
-    with contextlib.suppress(OSError, EOFError):  # it may have exited
+    with contextlib.suppress(OSError, Closed):  # it may have exited
         try_write(node, "orders", b"new")
     wait_until(lambda: not node.alive, PATIENCE_S, "the exit")
     assert files() == before
