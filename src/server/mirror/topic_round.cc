@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "config/value.h"
 #include "mirror/copied_configs.h"
@@ -14,6 +15,27 @@ namespace moldau::mirror {
 namespace {
 
 constexpr size_t kTopicsAtOnce = 100;
+constexpr Duration kLeadersTimeout = std::chrono::seconds(2);
+
+// Leaves out the changes that would let the copy delete more records.
+config::Properties without_stricter_cleanup(config::Properties configs, const ConfigValues& stored) {
+  const auto limit = [](const std::string* text) {
+    const int64_t value = text ? config::parse_integer(*text).value_or(-1) : -1;
+    return value < 0 ? INT64_MAX : value;
+  };
+  for (const char* key : {"retention.ms", "retention.bytes", "min.compaction.lag.ms"})
+    if (configs.contains(key) && limit(&configs[key]) < limit(stored.find(key))) configs.erase(key);
+  const auto policy = configs.find("cleanup.policy");
+  if (policy == configs.end()) return configs;
+  const std::string* before = stored.find(policy->first);
+  const auto had = [&](std::string_view part) { return before && before->contains(part); };
+  if (std::ranges::all_of(config::split_list(policy->second), had)) return configs;
+  if (had("compact") && !policy->second.contains("compact"))
+    policy->second.clear();  // the leaders do not fetch until compaction is off
+  else
+    configs.erase(policy);
+  return configs;
+}
 
 class TopicRound final : public PollRound {
  public:
@@ -42,10 +64,63 @@ class TopicRound final : public PollRound {
     const NameFilter filter = context_.settings.topics();
     std::erase_if(view_.topics,
                   [&](const auto& entry) { return !is_followed(entry.first, entry.second, filter); });
-    next_topics();
+    std::erase_if(held_, [&](const auto& entry) { return !view_.topics.contains(entry.first); });
+    held_.empty() ? next_topics() : request_confirmations();
   }
 
  private:
+  // A source that was restored from a backup has old configurations, and the copy may have the only records.
+  struct HeldConfigs {
+    config::Properties configs;
+    Instant since{};
+    std::set<int32_t> confirmed{};  // the partitions that the source has continued since then
+  };
+
+  void request_confirmations() {
+    for (auto& [name, held] : held_) held.confirmed.clear();
+    const auto callback = [this] {
+      return lifetime_.guard([this, sent = broker_.lane().clock().now()](const auto& reply) {
+        if (reply) take_confirmations(reply->message, sent);
+        if (--pending_brokers_ == 0) next_topics();
+      });
+    };
+    pending_brokers_ = 1;
+    broker_.image().brokers().for_each([&](BrokerId id, const BrokerRegistration& other) {
+      if (id == broker_.self || other.fenced) return;
+      ++pending_brokers_;
+      ports::ask(locals_.try_emplace(id, broker_.links, id).first->second,
+                 ports::self_contained(protocol::DescribeMirrorRequest{.name = context_.name}),
+                 kLeadersTimeout, callback());
+    });
+    context_.own.describe(broker_.lane(), {context_.name}, callback());
+  }
+
+  void take_confirmations(const protocol::DescribeMirrorResponse& response, Instant sent) {
+    for (const auto& topic : response.topics) {
+      const auto held = held_.find(std::string(topic.name));
+      if (held == held_.end()) continue;
+      for (const auto& partition : topic.partitions)
+        if (partition.is_connected && partition.contact_age_ms < to_ms(sent - held->second.since))
+          held->second.confirmed.insert(partition.partition_index);
+    }
+  }
+
+  config::Properties admit_configs(const std::string& name, config::Properties configs) {
+    auto earlier = held_.extract(name);
+    const auto mark = TopicMark::read(broker_.image(), name);
+    const TopicImage* topic = broker_.image().topic(name);
+    if (!mark || !topic) return configs;
+    config::Properties harmless = without_stricter_cleanup(configs, mark->configs);
+    if (harmless == configs) return configs;
+    if (!earlier || earlier.mapped().configs != configs)
+      held_[name] = {std::move(configs), broker_.lane().clock().now()};
+    else if (earlier.mapped().confirmed.size() < topic->partitions.size())
+      held_.insert(std::move(earlier));
+    else
+      return configs;
+    return harmless;
+  }
+
   bool is_followed(const std::string& name, const SourceTopic& topic, const NameFilter& filter) {
     if (topic.error != ErrorCode::kNone || topic.partitions.empty()) return false;
     const auto mark = TopicMark::read(broker_.image(), name);
@@ -93,7 +168,7 @@ class TopicRound final : public PollRound {
     config::Properties configs;
     for (const auto& entry : result.configs)
       if (entry.value) configs[std::string(entry.name)] = *entry.value;
-    configs = copied_configs(std::move(configs));
+    configs = admit_configs(std::string(result.resource_name), copied_configs(std::move(configs)));
     if (is_current(result.resource_name, source, configs)) return;
     auto& topic = report.message.topics.emplace_back();
     topic = {result.resource_name,
@@ -127,6 +202,9 @@ class TopicRound final : public PollRound {
   SourceLink* link_ = nullptr;
   SourceView view_;  // with the topics that are still to do
   decltype(SourceView::topics) asked_;
+  std::map<std::string, HeldConfigs> held_;  // by topic
+  std::map<BrokerId, net::BrokerLink> locals_;
+  int pending_brokers_ = 0;
   PollFindings findings_;
   Done done_;
   io::Lifetime lifetime_;

@@ -170,3 +170,18 @@ def test_a_silent_source_delays_neither_a_stop_nor_the_shutdown(context):
     assert fetched(mirror.target, "t")["high_watermark"] == 4  # the seal
     source.before_fetch = source.closed.wait
     mirror.target.stop(within=20)
+
+
+def test_only_a_confirmed_copy_takes_a_stricter_cleanup(context):
+    def values(topic):
+        request = {"resources": [{"resource_type": 2, "resource_name": topic, "configuration_keys": None}]}
+        found = {each["name"]: each["value"] for each in cluster.any_alive().call("DescribeConfigs", 4, request)["results"][0]["configs"]}
+        return found["cleanup.policy"], found["retention.ms"]
+    cluster = Cluster(context, ["moldau"] * 2, None, sources(context)).start()
+    source, mirror = mirrored(context, cluster, failed=three(), failed_table=three(configs=COMPACTED), good=three(), table=three(configs=COMPACTED))
+    strict = {**COMPACTED, "retention.ms": "1"}
+    source.replace(failed=Log(configs=strict), failed_table=Log(), good=three(configs=strict), table=three())
+    for name in ("failed", "failed_table"):
+        mirror.partition(name, state="FAILED")
+    mirror.until(lambda _: [values("good"), values("table")] == [("compact", "1"), ("delete", "-1")])
+    assert [values("failed"), values("failed_table")] == [("delete", "-1"), ("", "-1")]
