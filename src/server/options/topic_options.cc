@@ -109,6 +109,13 @@ void follow_source_cleanup(LogOptions& log) {
       std::max<int64_t>(log.min_compaction_lag_ms, internal_limit("mirror: compaction lag", 60'000));
 }
 
+bool is_failed_copy(const mirror::TopicMark& mark, const TopicImage* topic) {
+  if (!topic || mark.state == mirror::State::kStopped) return false;
+  for (size_t i = 0; i < topic->partitions.size(); ++i)
+    if (!mark.failure(PartitionId(static_cast<int32_t>(i))).empty()) return true;
+  return false;
+}
+
 }  // namespace
 
 TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image, std::string_view topic) {
@@ -138,6 +145,8 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
                                .turned_off = may_have_been_tiered(image, topic),
                                .recovered = may_have_lost_tiering(
                                    image, topic, out.mirror ? out.mirror->base_epoch : LeaderEpoch(0))});
+  // After decide_tiering(), because this pause does not put the tiering configuration in doubt.
+  if (out.mirror && is_failed_copy(*out.mirror, image.topic(topic))) out.log.cleanup_paused = true;
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
   out.quorum_required_acks = quorum_required_acks(image, topic);

@@ -65,6 +65,16 @@ def test_a_contradiction_fails_its_partition_and_deletes_nothing(context):
     assert receive(mirror.target, "replaced") == ["2 x", "3 y"]
 
 
+def test_a_failed_copy_is_not_compacted_until_it_stops(context):
+    def is_paused():
+        return moldau_json(mirror.target, "topic describe t --holds")[0]["partitions"][0]["hold"] == "cleanup_paused"
+    source, mirror = mirrored(context, t=three(configs=COMPACTED))
+    source.replace(t=Log(configs=COMPACTED))
+    wait_until(is_paused, 60, "the pause")
+    mirror.run("stop", "--yes")
+    wait_until(lambda: not is_paused(), 60, "the end of the pause")
+
+
 def test_another_cluster_behind_the_address_is_not_copied(context):
     source, mirror = mirrored(context, t=three())
     source.cluster_id = "other"
