@@ -86,6 +86,11 @@ class Promotion {
         return fmt::format("the transaction from offset {} of {} to end",
                            std::min(ours.stable, theirs.stable), text);
       if (ours.start < theirs.start) return fmt::format("{} to start at offset {}", text, theirs.start);
+      if (ours.start > theirs.start)  // a new leader of the source may still delete these records
+        return fmt::format(
+            "{0} to start at offset {1} in the source: the copy lacks offsets {2} to {3}. Delete them in the "
+            "source, or run `moldau mirror recover {4} {5} --recopy`",
+            text, ours.start, theirs.start, ours.start - 1, status.name, name.topic);
     }
     return {};
   }

@@ -15,9 +15,18 @@ Result<bool> has_grown_beyond(Cluster& cluster, const ComparedLogs& logs) {
   return found.front().known() != logs.to;
 }
 
+bool source_still_starts_before(const ComparedLogs& logs, int64_t offset) {
+  const OffsetQuery query{logs.name.topic, logs.name.partition, kEarliest};
+  const auto found = find_offsets(logs.source, {&query, 1});
+  return found && found->front().known().value_or(offset) < offset;
+}
+
 std::optional<MirrorDifference> verify_partition(ComparedLogs logs, OffsetRange theirs, OffsetRange ours,
                                                  bool is_compacted, bool is_final) {
   const std::string subject = fmt::format("{}-{}", logs.name.topic, logs.name.partition);
+  if (ours.start > theirs.start && source_still_starts_before(logs, ours.start))
+    return MirrorDifference{
+        subject, fmt::format("offsets {} to {} are only in the source", theirs.start, ours.start - 1)};
   logs.from = std::max(theirs.start, ours.start);
   logs.to = is_compacted ? std::min({theirs.stable, ours.stable, ours.end}) : std::min(theirs.end, ours.end);
   const auto compared = is_compacted ? compare_last_values(logs) : compare_all_batches(logs);

@@ -195,3 +195,13 @@ def test_only_a_confirmed_copy_takes_a_stricter_cleanup(context):
         mirror.partition(name, state="FAILED")
     mirror.until(lambda _: [values("good"), values("table")] == [("compact", "1"), ("delete", "-1")])
     assert [values("failed"), values("failed_table")] == [("delete", "-1"), ("", "-1")]
+
+
+def test_promote_waits_while_the_source_starts_before_the_copy(context):
+    source, mirror = mirrored(context, t=three(start=2), with_gap=Log().add(b"a", at=5))
+    mirror.until_equal()
+    source.replace(t=three())
+    assert mirror.run("verify", code=1)["result"] == "different"
+    assert "lacks offsets 0 to 1" in mirror.run("promote", "--max-wait", "4", code=1)
+    source.logs["t"].start = 2
+    mirror.run("promote")
