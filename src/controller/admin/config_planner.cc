@@ -13,6 +13,7 @@
 #include "controller/configs/topic_configs.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/topic_names.h"
+#include "mirror/topic_mark.h"
 #include "protocol/metadata/config_record.h"
 
 namespace moldau {
@@ -120,6 +121,7 @@ class Resource {
       if (which_.type == ConfigType::kTopic && key.starts_with(kMirrorKey))
         return invalid_config("Only `moldau mirror` changes " + key + ".");
     TRY(validate_configs(view_, which_, after_));
+    TRY(check_mirror_compaction());
     TRY(check_quorum_acks());
     TRY(check_cluster_keys());
     if (changes(kQuorumAcksOptIn)) TRY(validate_quorum_opt_in(view_, which_, after_));
@@ -158,6 +160,23 @@ class Resource {
              min_isr_in_force(view_.image, which_.name, view_.options);
     const std::string* before = now(kQuorumRequiredAcks);
     return before && config::parse_integer(acks.value_or("-1")) < config::parse_integer(*before);
+  }
+
+  Status check_mirror_compaction() const {
+    constexpr std::string_view kPolicy = "cleanup.policy";
+    if (which_.type != ConfigType::kTopic || !changes(kPolicy)) return {};
+    const auto mark = mirror::TopicMark::read(view_.image, which_.name);
+    if (!mark || mark->state == mirror::State::kStopped) return {};
+    const std::string inherited(config::broker_value(*config::find_broker_key("log.cleanup.policy"),
+                                                     broker_values(view_.image, view_.options))
+                                    .value_or(""));
+    const std::string* before = now(kPolicy);
+    const auto after = after_.find(kPolicy);
+    if ((before ? *before : inherited).contains("compact") ||
+        !(after == after_.end() ? inherited : after->second).contains("compact"))
+      return {};
+    return invalid_config("Compaction would remove records that the source of mirror " + mark->mirror +
+                          " keeps. Change cleanup.policy in the source, or promote the topic first.");
   }
 
   // APPEND can make a value longer than a record's string.

@@ -75,6 +75,8 @@ def test_a_mirrored_topic_is_read_only(context):
     assert target.call("DeleteRecords", 2, trim)["topics"][0]["partitions"][0]["error_code"] == POLICY_VIOLATION
     with pytest.raises(AssertionError, match="Only `moldau mirror`"):
         alter_configs(target.port, "t", {"moldau.mirror": None})
+    with pytest.raises(AssertionError, match="Compaction would remove"):
+        alter_configs(target.port, "t", {"cleanup.policy": "compact"})
     assert target.call("AlterConfigs", 2, {"resources": [{"resource_type": 2, "resource_name": "t"}]})["responses"][0]["error_code"] == 0
     producer = RawProducer(target, "early", "t")
     with pytest.raises(AssertionError, match=f"'error_code': {POLICY_VIOLATION}"):
