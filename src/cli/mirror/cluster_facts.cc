@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "client/admin/configs.h"
+#include "client/share_offsets.h"
 #include "client/topics.h"
 #include "config/resolution.h"
 #include "metadata/topic_names.h"
@@ -60,8 +61,13 @@ Status read_groups_of(Cluster& cluster, BrokerId broker, const mirror::NameFilte
     return std::unexpected(
         answer_error(fmt::format("the groups of broker {}", broker.value), listed->error_code));
   for (const auto& group : listed->groups) {
-    if (equal_ignoring_case(group.group_type, "share") || !filter.matches(group.group_id)) continue;
+    if (!filter.matches(group.group_id)) continue;
     const std::string name(group.group_id);
+    if (group.group_state != "Empty" && !group.protocol_type.empty()) facts.occupied_groups[name] = broker;
+    if (equal_ignoring_case(group.group_type, "share")) {
+      facts.share_groups[name] = broker;
+      continue;
+    }
     TRY_ASSIGN(const auto reply,
                cluster.ask_broker(broker,
                                   protocol::OffsetFetchRequest{
@@ -76,7 +82,6 @@ Status read_groups_of(Cluster& cluster, BrokerId broker, const mirror::NameFilte
           facts.groups[name][partition] = p.error_code == 0 ? p.committed_offset : kUnstableOffset;
       }
     }
-    if (group.group_state != "Empty" && !group.protocol_type.empty()) facts.occupied_groups[name] = broker;
   }
   return {};
 }
@@ -191,6 +196,26 @@ Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& s
       return name;
   }
   return "";
+}
+
+std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts) {
+  for (const auto& [group, coordinator] : facts.share_groups) {
+    const auto reply = cluster.ask_broker(coordinator, client::share_offsets_request(group));
+    const auto offsets = reply ? client::read_share_offsets(reply->message) : std::unexpected(reply.error());
+    if (!offsets) return fmt::format("the lag of share group {} ({})", group, offsets.error().message);
+    for (const auto& [name, lag] : offsets->share_lags) {
+      const auto range = facts.ranges.find(name);
+      if (range == facts.ranges.end() || range->second.start == range->second.end) continue;
+      if (offsets->errors.contains(name))
+        return fmt::format("the lag of share group {} ({})", group, offsets->errors.at(name).message);
+      const auto start = offsets->committed.find(name);
+      // Version 0 of the response has no lag.
+      if (start != offsets->committed.end() && lag.value_or(range->second.end - start->second) > 0)
+        return fmt::format("share group {} to finish {}-{} from offset {} in the source", group, name.topic,
+                           name.partition, start->second);
+    }
+  }
+  return {};
 }
 
 std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local) {

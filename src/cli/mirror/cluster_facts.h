@@ -18,6 +18,7 @@ struct ClusterFacts {
   std::map<std::string, std::map<TopicPartitionName, int64_t>> groups;
   std::map<TopicPartitionName, BrokerId> leaders;
   std::map<std::string, BrokerId> occupied_groups;  // those that may have members, with their coordinators
+  std::map<std::string, BrokerId> share_groups;
 };
 
 Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& status);
@@ -25,6 +26,8 @@ Result<ClusterFacts> read_group_facts(Cluster& cluster, const MirrorStatus& stat
 // A group whose members consume some of the topics; empty if there is none.
 Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& status,
                                          const ClusterFacts& facts);
+// Describes the first share group that has unfinished records in the topics; empty if there is none.
+std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts);
 // Those with offsets that the source lacks: trials, or copies that the source has deleted since.
 std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local);
 

@@ -111,6 +111,10 @@ class Promotion {
     if (has_moved) quiet_since_ = source_.wire().now();
     if (source_.wire().now() - quiet_since_ < kQuietSource)
       return "the source's producers and consumers to stop";
+    if (const std::string backlog = find_share_backlog(source_, seen_); !backlog.empty())
+      return backlog +
+             ". The state of share groups is not copied; `moldau mirror start --exclude-groups` skips this "
+             "check";
     const auto consuming = find_consuming_group(source_, status, seen_);
     if (!consuming) return "the source: " + consuming.error().message;
     if (std::exchange(had_consumers_, !consuming->empty()) && !had_consumers_)

@@ -7,7 +7,7 @@ from compat.mirror.mirroring import Mirror, commit, committed, fetched, node, no
 from compat.mirror.scripted_source import Log, ScriptedSource
 from compat.security.users import SCRAM_MODULE, add_sasl_listener
 from compat.tiered import support
-from harness import bodies, rdkafka
+from harness import bodies, rdkafka, share_groups
 from harness.acls import AUTHORIZER
 from harness.batches import batch
 from harness.broker import CLUSTER_ID
@@ -336,3 +336,19 @@ def test_thousands_of_topics_stop_with_one_command(context):
     mirror = Mirror(context, source).create()
     mirror.until(lambda seen: len(seen["topics"]) == 3000)
     assert [row["stop_offset"] for row in mirror.run("stop", "--yes")] == [0] * 3000
+
+
+def test_promote_waits_for_the_backlog_and_the_members_of_share_groups(context):
+    source = node(context, "source", share_groups.TIMELESS)
+    create_on(source, "t", [1])
+    write(source, "t", b"job")
+    share_groups.reset(source, "behind", "t", {0: 0})
+    share_groups.reset(source, "live", "t", {0: 1})
+    share_groups.join(source, "live", "t", 1)
+    mirror = Mirror(context, source).create()
+    mirror.until_equal()
+    assert "share group behind to finish t-0" in mirror.run("promote", "--max-wait", "3", code=1)
+    mirror.run("start", "--exclude-groups", "behind")
+    assert "group live to leave" in mirror.run("promote", "--max-wait", "3", code=1)
+    share_groups.heartbeat(source, "live", -1)
+    mirror.run("promote")
