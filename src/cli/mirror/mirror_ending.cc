@@ -203,6 +203,17 @@ void rewind_groups(Session& session, const ClusterFacts& before, const MirrorSta
   }
 }
 
+Status check_all_partitions_online(Cluster& cluster, const std::string& name) {
+  TRY_ASSIGN(const TopicInfo topic, existing_topic(cluster, name));
+  std::vector<OffsetQuery> queries;
+  queries.reserve(topic.partitions.size());
+  for (const PartitionInfo& partition : topic.partitions) queries.push_back({name, partition.index, kLatest});
+  TRY_ASSIGN(const auto ends, find_offsets(cluster, queries));
+  for (const auto& end : ends)
+    if (!end.known()) return fail(end.error);
+  return {};
+}
+
 Status check_recopy(Cluster& source, const MirrorStatus& status) {
   const mirror::NameFilter filter = status.settings.topics();
   for (const auto& [name, topic] : status.topics) {
@@ -219,10 +230,10 @@ Status check_recopy(Cluster& source, const MirrorStatus& status) {
           ErrorCode::kPolicyViolation,
           fmt::format("topic {} may have records that were written here; see `moldau mirror describe`",
                       name));
-    if (const auto found = existing_topic(source, name); !found)
+    if (const Status found = check_all_partitions_online(source, name); !found)
       return fail(found.error().code,
-                  fmt::format("cannot read topic {} in the source ({}), so this may be its only copy", name,
-                              error_name(found.error().code)));
+                  fmt::format("cannot read all of topic {} in the source ({}), so this may be its only copy",
+                              name, error_name(found.error().code)));
   }
   return {};
 }

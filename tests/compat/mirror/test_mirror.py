@@ -352,3 +352,14 @@ def test_promote_waits_for_the_backlog_and_the_members_of_share_groups(context):
     assert "group live to leave" in mirror.run("promote", "--max-wait", "3", code=1)
     share_groups.heartbeat(source, "live", -1)
     mirror.run("promote")
+
+
+def test_recopy_keeps_the_copy_of_an_offline_partition(context):
+    source = Cluster(context, ["moldau"] * 2).start()
+    create_on(source.brokers[1], "t", [2], [1])
+    write(source.brokers[2], "t", b"a")
+    mirror = Mirror(context, source.brokers[1]).create()
+    mirror.until_equal()
+    source.brokers[2].stop()
+    assert "its only copy" in mirror.run("recover", "t", "--recopy", "--yes", code=1)
+    assert receive(mirror.target, "t") == ["0 a"]
