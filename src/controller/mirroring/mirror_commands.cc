@@ -86,6 +86,7 @@ class MirrorCommand {
         set(key, std::nullopt);
     if (stored_.get(kMirrorState) != state_name(State::kPaused))
       set(kMirrorState, state_name(State::kMirroring));
+    plan_.atomic = plan_.records.size() < kMaxRecordsPerPlan;
     return {};
   }
 
@@ -138,7 +139,7 @@ class MirrorCommand {
     if (plan_.more) return;
     mark.state = state.value_or(mark.state);
     ++mark.generation;
-    if (mark.is_ending() && !request_.topics.empty()) set(std::string(kStoppedPrefix) + topic.name, "true");
+    if (mark.is_ending()) set(std::string(kStoppedPrefix) + topic.name, "true");
     add_config_record(plan_.records, {ConfigType::kTopic, topic.name}, kMirrorKey, mark.text());
     for (const std::string& key : cleared)
       add_config_record(plan_.records, {ConfigType::kTopic, topic.name}, key, std::nullopt);

@@ -12,7 +12,7 @@ from harness.admin_port import metrics
 from harness.batches import TRANSACTIONAL, batch, record
 from harness.cluster import Cluster
 from harness.commands import moldau, moldau_json, reasons, receive
-from harness.topics import replica_logs
+from harness.topics import delete_on, replica_logs
 from harness.waiting import wait_until
 
 OPEN = {"attributes": TRANSACTIONAL, "producer_id": 5, "producer_epoch": 0, "base_sequence": 0}
@@ -205,3 +205,14 @@ def test_promote_waits_while_the_source_starts_before_the_copy(context):
     assert "lacks offsets 0 to 1" in mirror.run("promote", "--max-wait", "4", code=1)
     source.logs["t"].start = 2
     mirror.run("promote")
+
+
+def test_a_deleted_topic_of_a_stopped_mirror_returns_only_with_a_new_filter(context):
+    source, mirror = mirrored(context, gone=three())
+    mirror.run("stop", "--yes")
+    delete_on(mirror.target, "gone")
+    source.replace(new=three())
+    mirror.run("start", "--no-throttle")
+    assert [row["topic"] for row in mirror.until(lambda seen: seen["topics"])] == ["new"]
+    mirror.run("start", "--topics", ".*")
+    mirror.partition("gone")
