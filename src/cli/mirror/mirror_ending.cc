@@ -32,6 +32,13 @@ Result<MirrorStatus> stop_and_wait(Session& session, const MirrorEnding& options
       });
 }
 
+void warn_of_local_groups(Session& session, const MirrorStatus& status) {
+  for (const std::string& group : status.local_groups)
+    session.warn(fmt::format(
+        "group {} keeps the offsets that it has in this cluster, because it has members or commits here",
+        group));
+}
+
 class Promotion {
  public:
   Promotion(Session& session, Cluster& source, const MirrorEnding& options)
@@ -41,10 +48,7 @@ class Promotion {
     TRY_ASSIGN(const MirrorStatus ready,
                await_mirror(session_.cluster, options_.scope, from_seconds(options_.max_wait_s),
                             [this](const MirrorStatus& status) { return awaited(status); }));
-    for (const std::string& group : ready.local_groups)
-      session_.warn(fmt::format(
-          "group {} keeps the offsets that it has in this cluster, because it has members or commits here",
-          group));
+    warn_of_local_groups(session_, ready);
     for (const std::string& group : only_here_)
       session_.warn(fmt::format(
           "group {} has offsets here that the source does not have; it will continue from them", group));
@@ -252,6 +256,7 @@ Status stop_mirror(Session& session, const MirrorEnding& options) {
   TRY(confirm_mirror_change(session, options.yes,
                             "This ends the copy for good, without the records that have not arrived yet."));
   TRY_ASSIGN(MirrorStatus before, mirror_status(session.cluster, options.scope));
+  warn_of_local_groups(session, before);
   before.set_stopped_aside();
   const auto groups = read_group_facts(session.cluster, before);
   TRY_ASSIGN(const MirrorStatus stopped, stop_and_wait(session, options));

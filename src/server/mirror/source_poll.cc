@@ -37,6 +37,9 @@ void SourcePoll::finish(PollFindings findings) {
     if (std::ranges::find(findings_.problems, problem) == findings_.problems.end())
       context_.broker.files.runtime.logger().limited(io::Level::kWarn, "mirror",
                                                      "mirror " + context_.name + ": " + problem);
+  // `mirror stop` names these groups when the source is gone.
+  if (!findings.problems.empty() && findings.local_groups.empty())
+    findings.local_groups = std::move(findings_.local_groups);
   findings_ = std::move(findings);
   if (findings_.problems.empty())
     failing_since_.reset();

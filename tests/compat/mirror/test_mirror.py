@@ -363,3 +363,16 @@ def test_recopy_keeps_the_copy_of_an_offline_partition(context):
     source.brokers[2].stop()
     assert "its only copy" in mirror.run("recover", "t", "--recopy", "--yes", code=1)
     assert receive(mirror.target, "t") == ["0 a"]
+
+
+def test_stop_names_local_groups_after_the_source_is_gone(context):
+    source = source_with(context, b"a")
+    commit(source, "g", "t", 0)
+    mirror = Mirror(context, source).create()
+    mirror.until_equal()
+    commit(mirror.target, "g", "t", 1)
+    mirror.until(lambda seen: seen["local_groups"])
+    source.kill9()
+    mirror.until(lambda seen: seen["problems"])
+    mirror.run("stop", "--yes")
+    assert "group g keeps" in mirror.stderr
