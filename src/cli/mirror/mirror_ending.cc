@@ -189,6 +189,26 @@ class Promotion {
   Instant quiet_since_ = source_.wire().now();
 };
 
+// In a topic that an earlier command has stopped, groups may have read local records. Only an offset beyond the end is wrong.
+void drop_local_progress(Session& session, const MirrorStatus& status, ClusterFacts& facts) {
+  std::vector<OffsetQuery> queries;
+  for (const auto& [name, range] : facts.ranges)
+    if (has_stopped(status.topics.at(name.topic))) queries.push_back({name.topic, name.partition, kLatest});
+  if (queries.empty() || facts.groups.empty()) return;
+  std::set<BrokerId> unresponsive;
+  const auto found = find_offsets_quickly(session.cluster, queries, unresponsive);
+  std::map<TopicPartitionName, int64_t> ends;
+  for (size_t i = 0; i < queries.size(); ++i)
+    ends[{queries[i].topic, queries[i].partition}] =
+        found ? (*found)[i].known().value_or(INT64_MAX) : INT64_MAX;
+  if (std::ranges::any_of(ends, [](const auto& entry) { return entry.second == INT64_MAX; }))
+    session.warn("cannot check the groups of some partitions that stopped earlier: their ends are unknown");
+  for (auto& [group, offsets] : facts.groups)
+    std::erase_if(offsets, [&](const auto& entry) {
+      return ends.contains(entry.first) && entry.second <= ends.at(entry.first);
+    });
+}
+
 // An unclean election here can take records away after their offsets were copied. Those groups would skip new records.
 void rewind_groups(Session& session, const ClusterFacts& before, const MirrorStatus& stopped) {
   for (const auto& [group, offsets] : before.groups) {
@@ -257,8 +277,9 @@ Status stop_mirror(Session& session, const MirrorEnding& options) {
                             "This ends the copy for good, without the records that have not arrived yet."));
   TRY_ASSIGN(MirrorStatus before, mirror_status(session.cluster, options.scope));
   warn_of_local_groups(session, before);
+  auto groups = read_group_facts(session.cluster, before);
+  if (groups) drop_local_progress(session, before, *groups);
   before.set_stopped_aside();
-  const auto groups = read_group_facts(session.cluster, before);
   TRY_ASSIGN(const MirrorStatus stopped, stop_and_wait(session, options));
   groups ? rewind_groups(session, *groups, stopped)
          : session.warn("cannot check the groups: " + groups.error().message);

@@ -376,3 +376,14 @@ def test_stop_names_local_groups_after_the_source_is_gone(context):
     mirror.until(lambda seen: seen["problems"])
     mirror.run("stop", "--yes")
     assert "group g keeps" in mirror.stderr
+
+
+def test_a_repeated_stop_rewinds_only_offsets_beyond_the_end(context):
+    mirror = Mirror(context, source_with(context, b"a")).create()
+    mirror.until_equal()
+    mirror.run("stop", "--yes")
+    write(mirror.target, "t", b"local")
+    commit(mirror.target, "current", "t", 3)
+    commit(mirror.target, "beyond", "t", 4)
+    mirror.run("stop", "--yes")
+    assert [committed(mirror.target, group)["t", 0][0] for group in ("current", "beyond")] == [3, 1]
