@@ -87,6 +87,18 @@ Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options
   return std::move(balanced.moves);
 }
 
+// A new plan takes these moves as done. An empty `topics` selects all.
+Result<std::vector<Move>> running_moves(Session& session, const std::vector<std::string>& topics) {
+  TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
+  std::vector<Move> moves;
+  for (const Reassignment& r : running) {
+    if (!topics.empty() && std::ranges::find(topics, r.topic) == topics.end()) continue;
+    moves.push_back({r.topic, r.partition, r.replicas});
+    for (const int32_t id : r.removing) std::erase(moves.back().replicas, id);
+  }
+  return moves;
+}
+
 Status plan(Session& session, const PlanOptions& options) {
   std::optional<LoadSamples> samples;
   TRY_ASSIGN(const auto moves, make_plan(session, options, samples));
@@ -100,10 +112,14 @@ Status plan(Session& session, const PlanOptions& options) {
     const PartitionInfo* now = find_partition(topics, move.topic, move.partition);
     table.rows.push_back({move.topic, move.partition, now ? Cell(now->replicas) : Cell(), move.replicas});
   }
-  if (moves.empty())
-    session.out << "nothing has to move\n";
-  else
+  if (moves.empty()) {
+    TRY_ASSIGN(const auto running, running_moves(session, options.topics));
+    session.out << (running.empty()
+                        ? "nothing has to move\n"
+                        : "no further moves are needed; `moldau reassign list` shows those that still run\n");
+  } else {
     print(session.out, session.format, table);
+  }
   if (!samples && !moves.empty()) samples = measure_load(session, options.load);
   if (!samples) return {};
   if (const auto running = running_reassignments(session.cluster)) apply_targets(*running, topics);
@@ -212,17 +228,50 @@ Status wait_for_moves(Session& session) {
   return {};
 }
 
+using MoveTargets = std::map<std::string, std::map<int32_t, std::vector<int32_t>>>;  // by topic and partition
+
+// A cancelled reassignment leaves the list of running ones just as a completed one does.
+void check_targets_reached(Session& session, const MoveTargets& targets) {
+  if (targets.empty()) return;
+  const auto missed = [&](const TopicInfo& topic) {
+    std::vector<int32_t> indexes;
+    const auto wanted = targets.find(topic.name);
+    if (wanted == targets.end()) return indexes;
+    for (const auto& [index, replicas] : wanted->second)
+      if (const PartitionInfo* now = topic.partition(index);
+          now && !std::ranges::is_permutation(now->replicas, replicas))
+        indexes.push_back(index);
+    return indexes;
+  };
+  std::vector<std::string> names;
+  names.reserve(targets.size());
+  for (const auto& [name, partitions] : targets) names.push_back(name);
+  for (const TopicInfo& topic :
+       wait_until_shown(session.cluster, names, [&](const TopicInfo& seen) { return missed(seen).empty(); }))
+    for (const int32_t index : missed(topic))
+      session.failed(
+          {ErrorCode::kNoReassignmentInProgress,
+           fmt::format("{}-{} is not on its target brokers: the reassignment was cancelled or replaced",
+                       topic.name, index)});
+}
+
 Status start(Session& session, const PlanOptions& options) {
   std::optional<LoadSamples> samples;
   TRY_ASSIGN(const auto moves, make_plan(session, options, samples));
   std::vector<ReassignmentWish> wishes;
   for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
   std::map<ReplicaId, std::string> log_dirs;  // of the partitions whose reassignment is accepted
+  MoveTargets targets;
+  if (options.throttle != 0 && moves.empty()) {  // the moves of an earlier run get this run's rate
+    TRY_ASSIGN(const auto running, running_moves(session, options.topics));
+    for (const Move& move : running) targets[move.topic][move.partition] = move.replicas;
+  }
   const Outcome shown{{"topic", "partition", "target"}, [&](size_t i) {
+                        targets[moves[i].topic][moves[i].partition] = moves[i].replicas;
                         log_dirs.merge(log_dirs_of(moves[i]));
                         return std::vector<Cell>{moves[i].topic, moves[i].partition, moves[i].replicas};
                       }};
-  if (options.throttle == 0 || wishes.empty()) {
+  if (options.throttle == 0 || (wishes.empty() && targets.empty())) {
     TRY(alter(session, wishes, true, shown));
     return move_between_log_dirs(session, std::move(log_dirs));
   }
@@ -237,6 +286,7 @@ Status start(Session& session, const PlanOptions& options) {
     session.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
     done = await_reassignments(session);
   }
+  if (done) check_targets_reached(session, targets);
   if (done && !brokers.empty()) done = await_log_dir_moves(session, std::move(log_dirs));
   if (!done) session.warn("the throttle may still be set; `moldau reassign wait` removes it");
   return done;
