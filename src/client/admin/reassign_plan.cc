@@ -92,10 +92,12 @@ class Planner {
   bool must_leave(int32_t id) const {
     return wish_.from.contains(id) || (wish_.from.empty() && !wish_.to.empty() && !wish_.to.contains(id));
   }
-  // Those to be left first, then the last ones.
+  // Those to be left first, then placeholders and fenced brokers, then the last ones.
   void shrink(std::vector<int32_t>& target, size_t factor) const {
     for (size_t i = target.size(); i-- > 0 && target.size() > factor;)
       if (must_leave(target[i])) target.erase(target.begin() + static_cast<std::ptrdiff_t>(i));
+    for (size_t i = target.size(); i-- > 0 && target.size() > factor;)
+      if (!racks_.contains(target[i])) target.erase(target.begin() + static_cast<std::ptrdiff_t>(i));
     target.resize(std::min(target.size(), factor));
   }
   bool has_rack(const std::vector<int32_t>& replicas, const std::optional<std::string>& rack) const {

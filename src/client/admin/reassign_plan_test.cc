@@ -62,6 +62,11 @@ TEST(ReassignPlan, OnlyOfTopicsThatAreNamedButBesideAllOthers) {
   EXPECT_EQ(*moves, (std::vector<Move>{{"t", 0, {4}}, {"t", 1, {4}}}));
 }
 
+TEST(ReassignPlan, ALowerFactorDropsFencedBrokersFirst) {
+  EXPECT_EQ(plan_moves({topic("t", {{9, 1, 2}})}, kFour, {.replication_factor = 2}).value(),
+            (std::vector<Move>{{"t", 0, {1, 2}}}));
+}
+
 TEST(ReassignPlan, RacksAreKeptApart) {
   const auto racked = brokers({{1, "a"}, {2, "b"}, {3, "c"}, {4, "a"}, {5, "b"}});
   const auto moves =

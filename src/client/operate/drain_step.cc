@@ -27,9 +27,10 @@ Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t bro
   DrainStep step{.is_voter = state.quorum.voter(broker) != nullptr};
   auto moves = plan_moves(target_assignments(state), usable, {.from = {broker}});
   if (!moves)
-    return fail(moves.error().code, moves.error().message +
-                                        ". Add a broker, or lower the replication factor with "
-                                        "`moldau reassign start --replication-factor`");
+    return fail(moves.error().code,
+                fmt::format("{}. Add a broker, or lower the replication factor of that topic with `moldau "
+                            "reassign start TOPIC --from {} --replication-factor N`",
+                            moves.error().message, broker));
   step.moves = std::move(*moves);
   for (const health::SurveyedPartition& p : state.partitions) {
     if (std::ranges::find(p.removing, broker) != p.removing.end()) {
