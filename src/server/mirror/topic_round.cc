@@ -30,8 +30,8 @@ config::Properties without_stricter_cleanup(config::Properties configs, const Co
   const std::string* before = stored.find(policy->first);
   const auto had = [&](std::string_view part) { return before && before->contains(part); };
   if (std::ranges::all_of(config::split_list(policy->second), had)) return configs;
-  if (had("compact") && !policy->second.contains("compact"))
-    policy->second.clear();  // the leaders do not fetch until compaction is off
+  if (before && std::ranges::none_of(config::split_list(policy->second), had))
+    policy->second.clear();  // the old policy must end at once
   else
     configs.erase(policy);
   return configs;

@@ -194,7 +194,7 @@ def test_only_a_confirmed_copy_takes_a_stricter_cleanup(context):
     for name in ("failed", "failed_table"):
         mirror.partition(name, state="FAILED")
     mirror.until(lambda _: [values("good"), values("table")] == [("compact", "1"), ("delete", "-1")])
-    assert [values("failed"), values("failed_table")] == [("delete", "-1"), ("", "-1")]
+    assert [values("failed"), values("failed_table")] == [("", "-1"), ("", "-1")]
 
 
 def test_promote_waits_while_the_source_starts_before_the_copy(context):
