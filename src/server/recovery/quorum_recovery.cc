@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/cluster_metadata.h"
 #include "base/history_number.h"
+#include "log/node_state/node_state.h"
 #include "metadata/replay/image_writer.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
@@ -172,6 +173,10 @@ Result<std::optional<std::string>> install_recovery(io::FileSystem& files, io::R
   std::erase_if(old, [](const io::DirectoryEntry& entry) { return entry.name == kPartitionMetadataFile; });
   TRY(write_recovered_snapshot(files, options, plan, ids.directory_ids.at(root), now));
   TRY(prepare_raft_directory(files, root));
+  // They may have seen an earlier recovery from the same backup.
+  for (const std::string& log_dir : options.log_dirs)
+    if (const NodeState state(files, log_dir); state.read(NodeState::Section::kAppliedMetadata))
+      (void)state.set_applied_metadata("");
   if (old.empty()) return std::nullopt;
 
   // Apache Kafka refuses a log directory with folders of other names.

@@ -62,3 +62,18 @@ def test_a_copy_from_before_the_other_voters_joined_begins_no_second_quorum(cont
     first.start(30)
     cluster.in_sync("orders", 3)
     expect_served(cluster, "orders", acknowledged)
+
+
+def test_a_backup_from_before_an_earlier_recovery_starts(context):
+    disk, backup = context.folder / "metadata", context.folder / "backup"
+    node = context.new_broker({"metadata.log.dir": str(disk)}).start()
+    create_unreplicated(node, "jobs")
+    moldau(node, "produce", "jobs", input=b"a\n")
+    moldau(node, "metadata", "backup", backup)
+    node.stop()
+    for _ in range(2):  # each raises the offsets
+        run([node.program, "quorum", "recover", "--config", node.write_properties()], check=True)
+        node.start(30).stop()
+    shutil.rmtree(disk / "__cluster_metadata-0")
+    run([node.program, "metadata", "restore", backup, "--config", node.write_properties()], check=True)
+    assert moldau(node.start(30), "consume", "jobs", "--exit").stdout == "a\n"
