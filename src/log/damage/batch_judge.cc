@@ -17,6 +17,14 @@ bool may_have_zeroed_offset(const ScannedBatch& batch, Offset successor) {
   return batch.frame.base_offset.value < step && successor - batch.frame.next_offset() >= step;
 }
 
+// They overlap, neither is in its place, and together they fill the offsets from `start` to the third batch exactly.
+bool have_both_moved(const BatchFrame& first, const BatchFrame& second, Offset start, Offset third) {
+  const Offset between = start + (first.next_offset() - first.base_offset);
+  return !first.wrapper && !second.wrapper && second.base_offset <= first.last_offset &&
+         first.base_offset != start && second.base_offset != between &&
+         between + (second.next_offset() - second.base_offset) == third;
+}
+
 }  // namespace
 
 BatchJudge::BatchJudge(JudgeRules rules, int64_t position, Visitor visitor)
@@ -64,9 +72,13 @@ void BatchJudge::finish(int64_t position) {
 void BatchJudge::decide() {
   const ScannedBatch batch = waiting_.front();
   waiting_.pop_front();
+  const Offset third = waiting_.size() > 1 ? waiting_[1].frame.base_offset : rules_.end;
+  if (!waiting_.empty() && have_both_moved(batch.frame, waiting_[0].frame, next_, third)) {
+    waiting_.pop_front();
+    return add_bad_bytes(batch.position, "the base offset is wrong");
+  }
   if (has_wrong_offset(batch)) {
     // Between the gaps of a compacted log, either of two overlapping batches may be the one that has moved.
-    const Offset third = waiting_.size() > 1 ? waiting_[1].frame.base_offset : rules_.end;
     if (rules_.compacted && may_follow(batch.frame) && batch.frame.next_offset() <= third &&
         !waiting_.empty() && waiting_[0].frame.base_offset <= batch.frame.last_offset &&
         waiting_[0].frame.next_offset() != third)

@@ -164,6 +164,23 @@ TEST(BatchJudge, ARaisedOffsetDoesNotVouchForTheRaisedOneBeforeIt) {
   }
 }
 
+TEST(BatchJudge, TwoOverlappingWrongOffsetsSpareTheBatchesAfterThem) {
+  for (const int64_t second : {0, 1, 3, 8}) {
+    BatchJudge judge({.base = Offset(0), .end = Offset(12)}, 0, {});
+    ScannedBatch batch{.frame = {.size = 100}};
+    for (const int64_t offset : std::to_array<int64_t>({8, second, 4, 6, 8, 10})) {
+      batch.frame.base_offset = Offset(offset);
+      batch.frame.last_offset = Offset(offset + 1);
+      judge.add(batch);
+      batch.position += batch.frame.size;
+    }
+    judge.finish(batch.position);
+    ASSERT_EQ(judge.ranges().size(), 1U) << second;
+    EXPECT_EQ(judge.ranges()[0].first, Offset(0));
+    EXPECT_EQ(judge.ranges()[0].end, Offset(4));
+  }
+}
+
 TEST(BatchJudge, ABatchWithAWrongEpochKeepsItsOffsetsFromALoweredOne) {
   JudgeRules rules{.base = Offset(0), .end = Offset(3)};
   rules.epochs.assign(LeaderEpoch(0), Offset(0));
