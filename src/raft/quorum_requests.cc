@@ -157,7 +157,10 @@ void Quorum::hear(const EpochLeader& leader, const std::vector<VoterEndpoint>& e
   // One that lost touch with the leader asks the others to the end: that one of them still hears it decides nothing.
   const bool seeks = role_ == Role::kUnattached || role_ == Role::kCandidate ||
                      (role_ == Role::kProspective && leader_ == kNoBroker);
-  if (seeks && reachable) return become_follower(leader, std::move(at), now);
+  // A voter with two processes can elect two leaders in one epoch. Only a log without records of that epoch fits both.
+  const bool prefers_rival = role_ == Role::kFollower && !has_fetched_ && leader.leader != leader_ &&
+                             std::max(log_end_.epoch, start_.flushed_end.epoch) < epoch_;
+  if ((seeks || prefers_rival) && reachable) return become_follower(leader, std::move(at), now);
   // An observer asks others once its leader is silent; if they name the same one, that is whom to ask again. (KAFKA-19354)
   if (role_ == Role::kFollower && !is_voter() && reachable && leader == this->leader() && now >= deadline_) {
     leader_endpoints_ = std::move(at);

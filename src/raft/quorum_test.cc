@@ -58,6 +58,16 @@ TEST(QuorumTest, a_single_voter_leads_at_once_in_an_epoch_that_nobody_has_used) 
   }
 }
 
+TEST(QuorumTest, FollowsASecondLeaderOfAnEpochOnlyWithoutRecordsOfTheFirst) {
+  const LeaderEpoch epoch(5);
+  for (const LeaderEpoch last : {LeaderEpoch(4), epoch}) {
+    Quorum quorum = restored(3, ElectionState{.epoch = epoch, .leader = BrokerId(2)}, {Offset(9), last});
+    ASSERT_TRUE(quorum.fetch_target(kStart));
+    quorum.on_fetch_answer(ErrorCode::kNotLeaderOrFollower, {BrokerId(3), epoch}, {}, epoch, kStart);
+    EXPECT_EQ(quorum.leader().leader, BrokerId(last == epoch ? 2 : 3));
+  }
+}
+
 TEST(QuorumTest, OldVotersElectOnlyTheRecoveredLog) {
   const OffsetAndEpoch old{Offset(9), LeaderEpoch(4)}, recovered{Offset(1000), LeaderEpoch(300'000)};
   for (const LeaderEpoch stored : {old.epoch, recovered.epoch}) {
