@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
+#include "config/value.h"
 #include "log/node_state/node_state.h"
 
 namespace moldau::server {
@@ -23,13 +22,11 @@ Status check_applied_metadata(const NodeOptions& options, const Storage& storage
     const auto text =
         NodeState(directory->files(), directory->root()).read(NodeState::Section::kAppliedMetadata);
     if (!text || directory->found().empty()) continue;
-    int64_t applied = 0;
-    std::from_chars(text->data(), text->data() + text->size(), applied);
+    const int64_t applied = config::parse_integer(*text).value_or(0);
     if (applied > end.value)
       return invalid_config(fmt::format(
           "the metadata log in {} ends at offset {}, but {} has seen it at offset {}, and no other voter has "
-          "a "
-          "copy. Mount the current disk. If that is lost, run moldau quorum recover, which keeps the newer "
+          "a copy. Mount the current disk. If that is lost, run moldau quorum recover, which keeps the newer "
           "topics (docs/operate/recover.md)",
           options.metadata_log_dir, end.value, directory->root(), applied));
   }
