@@ -102,6 +102,23 @@ TEST(BundledAppend, SequencesAreCheckedWithinABundle) {
   EXPECT_EQ(send_together(b, {{.sequence = 4}, {.sequence = 6}}), (Offsets{5, gap}));
 }
 
+TEST(BundledAppend, EachDoubtAboutProducersHoldsTheirBatchesForAWhile) {
+  BrokerBench b(1);
+  add_topics(b);
+  LogDamage& damage = b.partition("t")->log().damage();
+  damage.set_listener([] {});  // no repair
+  for (int32_t next = 0; next < 6; next += 3) {
+    damage.set_lacks_first_snapshot(true);
+    damage.add_doubt({});
+    EXPECT_EQ(send_together(b, {{.sequence = next}}), Offsets{refused(ErrorCode::kNotEnoughReplicas)});
+    b.world().run_for(std::chrono::seconds(11));
+    EXPECT_EQ(send_together(b, {{.sequence = next}}), Offsets{next + 1});
+    damage.clear_doubt();
+    EXPECT_EQ(send_together(b, {{.sequence = next + 1}, {.sequence = next + 2}}),
+              (Offsets{next + 2, next + 3}));
+  }
+}
+
 TEST(BundledAppend, SegmentsRollBetweenBundles) {
   BrokerBench b(1);
   b.options.log.segment_bytes = 4096;

@@ -105,6 +105,7 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
     stamp_timestamps(batch, valid.timestamp_type, valid.max_timestamp);
     size += valid.size;
   }
+  doubted_in_ = kNoLeaderEpoch;
   const auto appended =
       log().append_as_leader(MutableBytes(joined).first(size), {.origin = AppendOrigin::kClient,
                                                                 .leader_epoch = role_.leader()->epoch(),
@@ -242,7 +243,10 @@ void PartitionAppender::finish_queued(Written written) {
 // ends that within a second. The wait is bounded, because all copies may be damaged.
 bool PartitionAppender::awaits_producer_state() {
   const LogDamage& damage = log().damage();
-  if (!damage.doubt() || damage.doubt()->end != kBeyondAnyOffset) return false;
+  if (!damage.doubt() || damage.doubt()->end != kBeyondAnyOffset) {
+    doubted_in_ = kNoLeaderEpoch;
+    return false;
+  }
   if (!role_.leader()->has_followers() && !damage.lacks_first_snapshot()) return false;
   const Instant now = host_.lane.clock().now();
   if (std::exchange(doubted_in_, role_.epoch()) != role_.epoch()) doubted_since_ = now;
