@@ -95,8 +95,9 @@ bool UncleanRecovery::may_be_on_missing_disks() const {
         return lacks_log(r) || (!r.member && partition_.adding_replicas.contains(r.id));
       }))
     return true;
+  // A broker assigns a log on another disk to that disk, unless it may be an outdated one.
   const auto lacks_disk = [&](const Replica& r) {
-    return lacks_log(r) && partition_.directory_of(r.id) != kLostDirectory;
+    return !r.kept_log && partition_.directory_of(r.id) != kLostDirectory;
   };
   return std::ranges::any_of(replicas_, [&](const Replica& r) { return r.member && lacks_disk(r); }) &&
          std::ranges::count_if(replicas_, lacks_disk) >=

@@ -27,9 +27,9 @@ std::string describe_missing_log(std::string_view topic, PartitionId index, Brok
 
 std::string describe_superseded_log(std::string_view topic, PartitionId index, BrokerId broker) {
   return fmt::format(
-      "{}-{} is offline: broker {} has a log, but has led with another one since, in a log directory "
-      "that it lacks now. Restart the broker with that directory. To give the later log up and "
-      "continue with this one, run `{}`",
+      "{}-{} is offline: broker {} has a log, but may have a later one in a log directory that it lacks "
+      "now. Restart the broker with that directory; it may lie under a mount point. To give the later "
+      "log up, run `{}`",
       topic, index.value, broker.value, unclean_election_command(topic, index));
 }
 

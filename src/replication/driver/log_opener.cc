@@ -459,12 +459,11 @@ void LogOpener::on_root_failed(size_t root) {
 
 // ---- the end of an opening
 
-// No other replica could show that an only replica has led with another log, on a disk that is absent now. A log that was moved
-// by hand has the last leader epoch.
+// Without a leader, nobody can show that a replica has not had a later log on a disk that is absent now. A leader's log that was
+// moved by hand has the last leader epoch.
 bool LogOpener::is_superseded(const TopicPartition& id, const Log& log) const {
   const PartitionRegistration& partition = *replicas_.assigned(id);
-  if (partition.replicas.size() > 1 || partition.has_leader() ||
-      partition.directory_of(p_.self).is_reserved() || assigned_root(id))
+  if (partition.has_leader() || partition.directory_of(p_.self).is_reserved() || assigned_root(id))
     return false;
   const auto last =
       log.listed_epochs().empty() ? log.leader_epochs().latest() : std::optional(log.listed_epochs().back());

@@ -98,8 +98,8 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
   if (role.in_sync) {
     log_ends_.forget_shortfall(id);
     recreated_.erase(id);
-    superseded_.erase(id);
   }
+  if (partition.has_leader()) superseded_.erase(id);
   role.recreated = recreated_.contains(id);
   if (const auto conflict = conflicts_.find(id); conflict != conflicts_.end()) {
     if (conflict->second.epoch != partition.leader_epoch || role.standing == ConflictStanding::kUnsupported)
@@ -224,7 +224,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
 
 void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& role, const Taken& taken) {
   const HostedLog* hosted = replicas_.table().hosted(id);
-  if (hosted && superseded_.contains(id))
+  if (hosted && superseded_.contains(id) && !role.reports_log_end)
     log_ends_.set(id, {.leader_epoch = role.term.epoch.value, .missing = true});
   else if (taken.log_end && hosted)
     log_ends_.set(id, *taken.log_end);

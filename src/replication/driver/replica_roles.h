@@ -36,7 +36,7 @@ class ReplicaRoles {
   void on_conflict(const TopicPartition& id, LeaderEpoch epoch, BrokerId replica);
   // Replicas that keep committed records which their leader lacks.
   const std::set<TopicPartition>& defended() const { return defended_; }
-  // Only replicas whose log is not the one that they last led with. They stay offline, as if it were missing.
+  // Replicas that may have a later log on an absent disk. The metadata keeps that disk until they have a leader.
   const std::set<TopicPartition>& superseded() const { return superseded_; }
   // True if more is left to report at once.
   bool add_to(protocol::BrokerHeartbeatRequest& heartbeat);

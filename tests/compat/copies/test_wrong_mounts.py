@@ -89,3 +89,36 @@ def test_an_idle_log_that_is_moved_off_a_retired_disk_leads(context):
     broker.properties["log.dirs"] = str(other)
     broker.start()
     expect_served(cluster, "orders", acknowledged)
+
+
+@pytest.mark.parametrize(("brokers", "returns"), [(2, True), (2, False), (3, True)])
+def test_outdated_disks_wait_for_the_logs_under_their_mount_points(context, brokers, returns):
+    cluster = new_cluster(context, brokers).start()
+    *unmounted, lagging = cluster.brokers.values()
+    create(cluster, "orders", list(cluster.brokers), configs={"min.insync.replicas": str(len(unmounted))})
+    earlier = write_many(unmounted[0], "orders")
+    for broker in unmounted:
+        broker.stop()
+        unmount(broker.data)
+        broker.start()
+        cluster.in_sync("orders", brokers)
+    lagging.stop()
+    later = write_many(cluster.brokers[cluster.in_sync("orders", len(unmounted))[0]["leader_id"]], "orders")
+    for broker in unmounted:
+        broker.stop()
+        broker.data.rename(broker.folder / "hidden")
+        broker.data.with_suffix(".unmounted").rename(broker.data)
+    for broker in cluster.brokers.values():
+        broker.start()
+    wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "all reports")
+    command = expect_offline(cluster, "orders")
+    if returns:
+        for broker in unmounted:
+            broker.stop()
+            broker.data.rename(broker.folder / "outdated")
+            (broker.folder / "hidden").rename(broker.data)
+            broker.start()
+    else:
+        moldau(cluster, *command)
+    cluster.in_sync("orders", brokers)
+    expect_served(cluster, "orders", earlier + later if returns else earlier)
