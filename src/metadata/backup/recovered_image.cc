@@ -175,7 +175,8 @@ class ImageRecovery {
 
   void add_topic(const Uuid& id, const ListedTopic& topic) {
     const auto knew_it_earlier = [&](const NodeBackup& node) {
-      return node.image.topic(id) && is_older(node.image, source_);
+      return node.image.topic(id) && is_older(node.image, source_) &&
+             history_number(node.image.epoch()) == history_number(source_.epoch());
     };
     if (std::ranges::any_of(nodes_, knew_it_earlier)) return;  // deleted while its broker was down
     if (const TopicImage* namesake = replay_.image().topic(topic.name)) {

@@ -126,6 +126,8 @@ TEST_F(RecoveredImageTest, ATopicDeletedWhileItsBrokerWasDownStaysDeleted) {
   nodes_[1].image = replay_.image();
   write(protocol::RemoveTopicRecord{.topic_id = kOrders});
   EXPECT_FALSE(recovered().image.topic("orders"));
+  replay_.advance({Offset(1000), LeaderEpoch(300'000)});
+  EXPECT_TRUE(recovered().image.topic("orders")) << "an earlier recovery may have missed it";
 }
 
 TEST_F(RecoveredImageTest, ABackupRoundTripsAndDetectsEveryDamagedByte) {
