@@ -224,6 +224,7 @@ class ImageRecovery {
       assign(partition, before || !holders.empty() ? holders : logs.rbegin()->second, number);
       without_log += holders.empty() ? 1 : 0;
       moved += before && before->replicas != partition.replicas ? 1 : 0;
+      include_known_epochs({topic.id, index}, partition);
       write(without_leader(partition, holders).to_record(topic.id, index), version_.partition_record);
     }
     if (moved > 0)
@@ -275,6 +276,15 @@ class ImageRecovery {
         ++registered;
       }
     return registered > 1;
+  }
+
+  // A node may have run after an earlier recovery from the same source, and led without appending.
+  void include_known_epochs(const TopicPartition& id, PartitionRegistration& p) const {
+    for (const NodeBackup& node : nodes_)
+      if (const PartitionRegistration* known = node.image.partition(id)) {
+        p.leader_epoch = std::max(p.leader_epoch, known->leader_epoch);
+        p.partition_epoch = std::max(p.partition_epoch, known->partition_epoch);
+      }
   }
 
   static int32_t skip_lost_changes(int32_t epoch) {

@@ -63,6 +63,13 @@ TEST_F(RecoveredImageTest, TrustsNoIsrAndReusesNoNumber) {
   EXPECT_TRUE(recovered().notes.empty());
 }
 
+TEST_F(RecoveredImageTest, ExceedsTheEpochsOfAnEarlierRecovery) {
+  const PartitionRegistration first = partition();
+  nodes_[1].image = recovered().image;
+  EXPECT_GT(partition().leader_epoch, first.leader_epoch);
+  EXPECT_GT(partition().partition_epoch, first.partition_epoch);
+}
+
 TEST_F(RecoveredImageTest, TurnsUncleanElectionsOffEverywhere) {
   constexpr std::string_view kKey = "unclean.leader.election.enable";
   has_log(1, 5, 10);
