@@ -88,6 +88,7 @@ class GroupShard {
   const GroupMap& groups() const { return groups_; }
   const OffsetStore& offsets() const { return offsets_; }
   const OffsetManager& offset_manager() const { return offset_manager_; }
+  void set_expiry_paused(bool paused) { offset_manager_.set_expiry_paused(paused); }
   const ClassicKind& classic() const { return classic_; }
   consumer::ConsumerKind& consumers() { return consumers_; }
   streams::StreamsKind& streams_groups() { return streams_; }

@@ -2,8 +2,16 @@
 #pragma once
 #include <string_view>
 
+#include "metadata/cluster_image.h"
+
 namespace moldau {
 
 inline constexpr std::string_view kCleanupPaused = "log.cleanup.paused";
+
+// A topic that such an image lacks may return with the next recovery.
+inline bool pauses_cleanup(const ClusterImage& image) {
+  const std::string* value = image.config(ConfigType::kBroker, "", kCleanupPaused);
+  return value && *value == "true";
+}
 
 }  // namespace moldau

@@ -1,7 +1,9 @@
 """An only voter starts with an earlier copy of its metadata disk."""
 import shutil
 
-from compat.copies.nodes import filled_topic, try_start
+import pytest
+
+from compat.copies.nodes import filled_topic, mount, try_start, unmount
 from compat.copies.records import PATIENCE_S, expect_served
 from harness.cluster import Cluster
 from harness.commands import moldau
@@ -77,3 +79,39 @@ def test_a_backup_from_before_an_earlier_recovery_starts(context):
     shutil.rmtree(disk / "__cluster_metadata-0")
     run([node.program, "metadata", "restore", backup, "--config", node.write_properties()], check=True)
     assert moldau(node.start(30), "consume", "jobs", "--exit").stdout == "a\n"
+
+
+@pytest.mark.parametrize("returns", [True, False])
+def test_positions_outlast_a_restore_that_misses_their_topic(context, returns):
+    disk, backup = context.folder / "disk", context.folder / "backup"
+    node = context.new_broker({"offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1",
+                               "group.initial.rebalance.delay.ms": "0"}).start()
+
+    def consume(topic):
+        return [moldau(node, "consume", topic, kind, kind.strip("-"), "--exit").stdout for kind in ("--group", "--share-group")]
+
+    def restore(change):
+        node.stop()
+        change(disk)
+        run([node.program, "metadata", "restore", backup, "--config", node.write_properties()], check=True)
+        node.start(30)
+
+    create_unreplicated(node, "other")
+    consume("other")
+    node.stop()
+    node.properties["log.dirs"] += f",{disk}"
+    moldau(node.start(), "metadata", "backup", backup)
+    create_unreplicated(node, "jobs")
+    consume("jobs")
+    moldau(node, "produce", "jobs", input=b"done\n")
+    assert consume("jobs") == ["done\n"] * 2
+    moldau(node, "produce", "jobs", input=b"waiting\n")
+    restore(unmount)
+    consume("other")  # the coordinators have loaded
+    if returns:
+        restore(mount)
+        assert consume("jobs") == ["waiting\n"] * 2
+    else:
+        create_unreplicated(node, "jobs")
+        moldau(node, "produce", "jobs", input=b"new\n")
+        assert consume("jobs")[0] == "new\n"

@@ -170,6 +170,10 @@ TEST(ConsumerGroups, ExpireOnlyOffsetsOfUnsubscribedTopicsAndThenTheEmptyGroup) 
   bench.heartbeat(Bench::joining("m", {"a"}));
   commit_offset(bench, "m", 2, "a");
   commit_offset(bench, "m", 2, "b");
+  bench.shard().set_expiry_paused(true);
+  bench.wait_ms(20'000);
+  EXPECT_EQ(bench.shard().offsets().size(), 2u);
+  bench.shard().set_expiry_paused(false);
   bench.wait_ms(20'000);
   const GroupSamples samples = sample_groups(bench.shard(), "", 10);
   EXPECT_EQ(samples.groups.at(0).members, 1);

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/java_text.h"
+#include "metadata/backup/cleanup_pause.h"
 
 namespace moldau {
 namespace {
@@ -86,6 +87,7 @@ GroupSamples HostedGroups::sample(std::string_view from, size_t max_items) const
 
 void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& change) {
   shard_.on_image(change.image, *change.delta);
+  shard_.set_expiry_paused(pauses_cleanup(*change.image));
   if (const size_t groups = shard_.groups().all().size(); groups > 0)
     logger_.info("coordinator", fmt::format("loaded {} groups and {} offsets from {}", groups,
                                             shard_.offsets().size(), identity_.name));
@@ -93,13 +95,26 @@ void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& chang
   note_deleted_topics(*change.delta);
   // Topics may have been deleted while the partition had no coordinator. The image has seen every topic in the log, because an
   // earlier coordinator stopped before the change of leadership that this image has.
-  remove_offsets(operation, [&image = *change.image](std::string_view name, const Uuid& id) {
-    return !(id.is_zero() ? image.topic(name) : image.topic(id));
+  remove_unknown_topics(operation, *change.image);
+}
+
+// Offsets are served by name, so a new topic with that name ends the pause for them.
+void HostedGroups::remove_unknown_topics(ShardOperation& operation, const ClusterImage& image) {
+  const bool paused = pauses_cleanup(image);
+  remove_offsets(operation, [&](std::string_view name, const Uuid& id) {
+    const TopicImage* named = image.topic(name);
+    return named ? !id.is_zero() && named->id != id : !paused;
   });
 }
 
 void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change) {
   shard_.on_image(change.image, *change.delta);
+  const bool paused = pauses_cleanup(*change.image);
+  shard_.set_expiry_paused(paused);
+  const auto is_creation = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kCreated; };
+  if (pauses_cleanup(*change.delta->before) &&
+      (!paused || std::ranges::any_of(change.delta->topics, is_creation)))
+    remove_unknown_topics(operation, *change.image);
   if (!note_deleted_topics(*change.delta)) return;
   // The id decides where there is one: a previous coordinator may have stored offsets of a new topic with the same name.
   remove_offsets(operation, [&](std::string_view name, const Uuid& id) {

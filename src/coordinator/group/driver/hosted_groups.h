@@ -74,6 +74,7 @@ class HostedGroups final : public Shard {
 
  private:
   void note_event(GroupEvent& event, bool took_effect, WallMs now);
+  void remove_unknown_topics(ShardOperation& operation, const ClusterImage& image);
   bool note_deleted_topics(const ClusterDelta& delta);
   void remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted);
 

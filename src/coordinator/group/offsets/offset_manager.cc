@@ -275,7 +275,7 @@ bool OffsetManager::expire_group_offsets(const Group& group, WallMs now, std::ve
       const bool expired = offset.expires_ms != -1 ? now >= offset.expires_ms
                                                    : ms_between(since, now) >= options_.retention_ms;
       // The age of a copied offset says nothing about the members that the group has in the source.
-      if (expired && !offset.copied && !offsets_.is_pending(group.id(), topic, partition))
+      if (expired && !expiry_paused_ && !offset.copied && !offsets_.is_pending(group.id(), topic, partition))
         records.push_back(offset_tombstone(group.id(), topic, partition));
       else
         all = false;

@@ -47,6 +47,7 @@ class OffsetManager {
   void schedule_expiry(Instant now) { next_check_ = now + options_.check_interval; }
   std::optional<Instant> next_deadline() const { return next_check_; }
   Effects expire(Moment now);
+  void set_expiry_paused(bool paused) { expiry_paused_ = paused; }
 
  private:
   bool expire_group_offsets(const Group& group, WallMs now, std::vector<GroupRecord>& records);
@@ -56,6 +57,7 @@ class OffsetManager {
   const OffsetStore& offsets_;
   const OffsetOptions options_;
   std::optional<Instant> next_check_;
+  bool expiry_paused_ = false;
   std::string expired_up_to_;  // the group with which the running check continues
   // The results of unsubscribed_since(), by group and topic.
   std::map<std::pair<std::string, std::string>, WallMs> previous_check_, current_check_;

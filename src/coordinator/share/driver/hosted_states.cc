@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/simulation_hooks.h"
+#include "metadata/backup/cleanup_pause.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::share_state {
@@ -120,7 +121,8 @@ void HostedStates::on_image(ShardOperation& operation, const ImageChange& change
   image_ = change.image;
   restart_doubted(operation);  // the ISR may have been too small
   const auto is_deletion = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kDeleted; };
-  if (std::ranges::any_of(change.delta->topics, is_deletion)) remove_deleted_topics(operation);
+  const bool resumes = pauses_cleanup(*change.delta->before) && !pauses_cleanup(*image_);
+  if (resumes || std::ranges::any_of(change.delta->topics, is_deletion)) remove_deleted_topics(operation);
 }
 
 void HostedStates::on_unloaded() {
@@ -143,7 +145,8 @@ void HostedStates::on_deadline(ShardOperation& operation) {
 
 void HostedStates::remove_deleted_topics(ShardOperation& operation) {
   removal_at_.reset();
-  auto tombstones = shard_.plan_deleted_topics([this](const Uuid& id) { return !image_->topic(id); });
+  auto tombstones = shard_.plan_deleted_topics(
+      [this](const Uuid& id) { return !image_->topic(id) && !pauses_cleanup(*image_); });
   if (store(operation, std::move(tombstones)) != ErrorCode::kNone)
     removal_at_ = operation.now().now + kStateRemovalRetry;
   after_change(operation);
