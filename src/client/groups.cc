@@ -202,6 +202,23 @@ Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster
   return read_committed_offsets(group, reply.message);
 }
 
+Result<std::map<TopicPartitionName, int64_t>> stable_offsets(Cluster& cluster, const std::string& group,
+                                                             const std::set<TopicPartitionName>& partitions) {
+  protocol::OffsetFetchRequest request = offset_fetch_request(group);
+  request.require_stable = true;
+  const auto list = [&](auto& topics) {
+    for (const auto& [topic, index] : partitions) {
+      if (topics.empty() || topics.back().name != topic) topics.emplace_back().name = topic;
+      topics.back().partition_indexes.push_back(index);
+    }
+  };
+  list(request.topics.emplace());
+  list(request.groups.front().topics.emplace());
+  TRY_ASSIGN(const auto reply,
+             ask_coordinator(cluster, group, request, offset_fetch_error, kOffsetFetchVersions));
+  return read_committed_offsets(group, reply.message);
+}
+
 Result<std::map<TopicPartitionName, int64_t>> read_committed_offsets(
     const std::string& group, const protocol::OffsetFetchResponse& response) {
   if (const ErrorCode error = offset_fetch_error(response); error != ErrorCode::kNone)

@@ -88,6 +88,9 @@ struct TopicPartitionName {
 
 // Everything that the group has committed.
 Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster, const std::string& group);
+// UNSTABLE_OFFSET_COMMIT while an open transaction has an offset of one of these partitions.
+Result<std::map<TopicPartitionName, int64_t>> stable_offsets(Cluster& cluster, const std::string& group,
+                                                             const std::set<TopicPartitionName>& partitions);
 // Its request, which points into `group`, and the reading of the response.
 inline constexpr protocol::VersionRange kOffsetFetchVersions{2, 9};  // 10 names topics by id
 protocol::OffsetFetchRequest offset_fetch_request(const std::string& group);

@@ -57,7 +57,8 @@ class GroupConsumer {
   }
 
   Result<Positions> find_positions(const std::set<TopicPartitionName>& assigned) {
-    TRY_ASSIGN(committed_, committed_offsets(cluster_, group_));
+    TRY_ASSIGN(committed_, range_.reader.read_committed ? stable_offsets(cluster_, group_, assigned)
+                                                        : committed_offsets(cluster_, group_));
     return start_positions(cluster_, assigned, range_, committed_, sink_.warn);
   }
 

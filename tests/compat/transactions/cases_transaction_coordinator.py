@@ -11,6 +11,7 @@ from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.commands import moldau
 from harness.coordinators import committed
 from harness.processes import run
 from harness.topics import STATE, move_leaders
@@ -153,6 +154,8 @@ def offsets_follow_their_transaction_across_a_restart(context):
     broker.kill9()
     broker.start()
     wait_until(lambda: stable_offset() == [(88, -1)], 30, stable_offset)  # UNSTABLE_OFFSET_COMMIT
+    refused = moldau(broker, "consume", "in", "--group", "copy", "--isolation", "read_committed", "--exit", check=False)
+    assert not refused.stdout and "UNSTABLE_OFFSET_COMMIT" in refused.stderr
     producer.commit_transaction(60)
     wait_until(lambda: stable_offset() == [(0, 3)], 30, stable_offset)
     wait_for_values(broker, ["up to 1", "up to 3"])
