@@ -102,8 +102,8 @@ class ElectionFromLogs {
   std::optional<Elected> unclean_winner(bool compares) const {
     const UncleanRecovery recovery(view_, which_, partition());
     const ComparedReplica* winner = compares ? recovery.winner(consent_, now_) : nullptr;
-    if (!winner && consent_ == Consent::kRequested &&
-        std::ranges::none_of(recovery.replicas(), &ComparedReplica::electable))
+    const auto may_win = [&](const ComparedReplica& r) { return r.electable && (compares || r.kept_log); };
+    if (!winner && consent_ == Consent::kRequested && std::ranges::none_of(recovery.replicas(), may_win))
       winner = recovery.without_log();
     return winner ? std::optional(Elected{winner->id, true}) : std::nullopt;
   }

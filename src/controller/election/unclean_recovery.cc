@@ -88,16 +88,15 @@ bool UncleanRecovery::awaits_running_broker(Instant now) const {
 
 bool UncleanRecovery::may_be_on_missing_disks() const {
   const auto lacks_log = [](const Replica& r) {
-    return !r.kept_log && (!r.report || r.log().end == Offset(0));
+    return !r.kept_log && (!r.report || r.log().missing || r.log().end == Offset(0));
   };
   // A replica that a reassignment is still filling stands in for no other.
   if (!partition_.adding_replicas.empty() && std::ranges::all_of(replicas_, [&](const Replica& r) {
         return lacks_log(r) || (!r.member && partition_.adding_replicas.contains(r.id));
       }))
     return true;
-  // A broker assigns a log on another disk to that disk, unless it may be an outdated one.
   const auto lacks_disk = [&](const Replica& r) {
-    return !r.kept_log && partition_.directory_of(r.id) != kLostDirectory;
+    return lacks_log(r) && partition_.directory_of(r.id) != kLostDirectory;
   };
   return std::ranges::any_of(replicas_, [&](const Replica& r) { return r.member && lacks_disk(r); }) &&
          std::ranges::count_if(replicas_, lacks_disk) >=

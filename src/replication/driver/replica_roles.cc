@@ -224,10 +224,13 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
 
 void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& role, const Taken& taken) {
   const HostedLog* hosted = replicas_.table().hosted(id);
-  if (hosted && superseded_.contains(id) && !role.reports_log_end)
-    log_ends_.set(id, {.leader_epoch = role.term.epoch.value, .missing = true});
-  else if (taken.log_end && hosted)
-    log_ends_.set(id, *taken.log_end);
+  auto report = taken.log_end;
+  if (superseded_.contains(id)) {
+    if (!role.reports_log_end) report.emplace().leader_epoch = role.term.epoch.value;
+    if (report) report->missing = true;
+  }
+  if (report && hosted)
+    log_ends_.set(id, *report);
   else
     log_ends_.forget(id);
   // The fetcher goes on where the leader epoch is the same.

@@ -233,9 +233,10 @@ void StoredWindow::on_failure(const Error& error) {
   request_ = Request::kNone;
   switch (error.code) {
     case ErrorCode::kFencedLeaderEpoch:  // it lasts only if the metadata was rolled back
-      host_.report_state(key_, host_.describe(key_) +
-                                   " delivers nothing, because its state has a later leader epoch than the "
-                                   "metadata. If you have restored the metadata, run `moldau quorum recover`");
+      host_.report_state(key_,
+                         host_.describe(key_) +
+                             " delivers nothing, because its state has a later leader epoch than the "
+                             "metadata. If you have restored the metadata, run `moldau quorum recover`");
       return close(error);
     case ErrorCode::kFencedStateEpoch:
     case ErrorCode::kGroupIdNotFound:

@@ -122,3 +122,24 @@ def test_outdated_disks_wait_for_the_logs_under_their_mount_points(context, brok
         moldau(cluster, *command)
     cluster.in_sync("orders", brokers)
     expect_served(cluster, "orders", earlier + later if returns else earlier)
+
+
+@pytest.mark.parametrize("records", [0, 5])
+def test_an_outdated_disk_leads_a_reassignment_only_on_request(context, records):
+    cluster = new_cluster(context, 2).start()
+    broker = cluster.brokers[1]
+    create(cluster, "orders", [1], configs=TWO_IN_SYNC)
+    earlier = write_many(broker, "orders", records)
+    broker.stop()
+    unmount(broker.data)
+    broker.start()
+    moldau(cluster, *expect_offline(cluster, "orders"))
+    write_many(broker, "orders")
+    broker.stop()
+    mount(broker.data)
+    broker.start()
+    moldau(cluster, "reassign", "start", "orders", "--to", "1,2")
+    wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
+    moldau(cluster, *expect_offline(cluster, "orders"))
+    leader = cluster.brokers[cluster.in_sync("orders", 2)[0]["leader_id"]]
+    expect_served(cluster, "orders", [*earlier, write(leader, "orders", b"after the loss")])
