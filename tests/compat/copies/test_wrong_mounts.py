@@ -143,3 +143,22 @@ def test_an_outdated_disk_leads_a_reassignment_only_on_request(context, records)
     moldau(cluster, *expect_offline(cluster, "orders"))
     leader = cluster.brokers[cluster.in_sync("orders", 2)[0]["leader_id"]]
     expect_served(cluster, "orders", [*earlier, write(leader, "orders", b"after the loss")])
+
+
+def test_a_higher_min_isr_does_not_end_the_wait_for_a_disk(context):
+    cluster = new_cluster(context, 2).start()
+    leader, lagging = cluster.brokers.values()
+    create(cluster, "orders", [1, 2])
+    acknowledged = write_many(leader, "orders")
+    lagging.stop()
+    acknowledged += write_many(leader, "orders")
+    alter_configs(leader.port, "orders", TWO_IN_SYNC)
+    leader.stop()
+    unmount(leader.data)
+    leader.start()
+    lagging.start()
+    wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
+    leader.stop()
+    mount(leader.data)
+    leader.start()
+    expect_served(cluster, "orders", acknowledged)
