@@ -150,7 +150,8 @@ io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark, Offset kno
   if (restores_end) TRY(add_empty_file(mark.last_segment));
   if (segments.empty()) return {};
   TRY(restore_head(mark.first_segment));
-  if (absent_ > 0) TRY(restore_gaps(mark));
+  // A segment may be an old copy like the manifest. But only another replica can confirm the gaps of a compaction.
+  if (absent_ > 0 || !how_.only_copy) TRY(restore_gaps(mark));
   if (!restores_end || known_end <= mark.last_segment) return {};
   TRY(add_empty_file(known_end));
   record_lost(segments.floor(mark.last_segment), "the file is missing");
