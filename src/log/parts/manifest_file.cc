@@ -83,7 +83,9 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how) {
   io::IoStatus done = write(synced);
   if (done && !manifest.segments.empty() && mark_ != ManifestMark::of(slot_)) {
     done = update_mark(synced);
-    if (has_error(done, io::IoError::Kind::kNoSpace)) done = {};  // an older mark, or none, is safe
+    if (has_error(done, io::IoError::Kind::
+                            kNoSpace))  // an older mark is safe, unless it shows the active segment as closed
+      done = mark_ && mark_->last_segment > manifest.segments.back().base ? remove_mark() : io::IoStatus();
   }
   unwritten_ = !done;
   if (has_error(done, io::IoError::Kind::kNoSpace) && how != ManifestWrite::kRequired) done = remove_mark();

@@ -8,6 +8,7 @@
 #include "base/simulation_hooks.h"
 #include "io/overlapped_calls.h"
 #include "log/journal/journal_format.h"
+#include "log/manifest/manifest_format.h"
 #include "log/node_state/node_state.h"
 #include "log/state/segment_names.h"
 
@@ -62,7 +63,8 @@ class MarkedLogs {
     const JournalContent content = parse_journal(as_bytes(journals_.emplace_back(std::move(bytes))));
     for (const auto& [log, token] : std::exchange(unresolved_, {})) {
       const auto entries = content.entries.find(token);
-      if (entries != content.entries.end()) marked_.emplace_back(log, entries->second);
+      if (entries != content.entries.end() && !is_closed(log, entries->second.front().place.segment))
+        marked_.emplace_back(log, entries->second);
       if (entries == content.entries.end() && !is_token_of_journal(token, content.id))
         unresolved_.emplace_back(log, token);
       else if (!content.damage.empty())
@@ -114,6 +116,12 @@ class MarkedLogs {
   const std::string& damage() const { return damage_; }
 
  private:
+  // Such a segment is synced, and may be compacted. Its mark can be left from an earlier copy of the directory.
+  bool is_closed(const std::string& log, Offset segment) const {
+    const auto manifest = manifests_.find(log);
+    return manifest != manifests_.end() && segment < manifest->second.last_segment;
+  }
+
   void note_damage(const std::string& log, const std::string& why) {
     const std::lock_guard lock(damage_mutex_);
     if (!log.ends_with("-stray"))
@@ -126,6 +134,8 @@ class MarkedLogs {
       return {};  // if it is a log, loading it fails
     TRY_ASSIGN(const auto names, std::move(listed));
     for (const io::DirectoryEntry& file : names) {
+      if (const auto mark = parse_manifest_mark_name(file.name))
+        manifests_[log] = std::max(manifests_[log], *mark);
       const auto token = parse_journal_mark_name(file.name);
       if (!token) continue;
       marks_.push_back(journal_path(root_, log + "/" + file.name));
@@ -158,6 +168,7 @@ class MarkedLogs {
   std::vector<std::pair<std::string, JournalToken>> unresolved_;
   std::vector<std::pair<std::string, std::vector<JournalEntry>>> marked_;
   std::vector<std::string> marks_;
+  std::map<std::string, ManifestMark> manifests_;  // by log
   std::string damage_;
   size_t threads_ = 1;
   std::mutex damage_mutex_;
