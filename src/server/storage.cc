@@ -175,6 +175,20 @@ Status check_only_copy(io::FileSystem& files, const NodeOptions& options, const 
                         "cluster instead, move the partition directories out of log.dirs");
 }
 
+// The default of metadata.log.dir changes with the order of log.dirs. Voters without their logs would found an empty cluster.
+Status check_metadata_place(io::FileSystem& files, const NodeOptions& options,
+                            const std::set<std::string>& stalled) {
+  for (const std::string& root : options.log_dirs) {
+    if (root == options.metadata_log_dir || stalled.contains(root)) continue;
+    if (const auto stored = read_stored_metadata(files, root); stored && stored->has_records)
+      return invalid_config(fmt::format(
+          "the metadata log is in {0}, but metadata.log.dir, by default the first of log.dirs, is {1}. Set "
+          "metadata.log.dir={0}. If that log is an old copy, move {2} out of log.dirs instead",
+          root, options.metadata_log_dir, raft_directory(root)));
+  }
+  return {};
+}
+
 // The levels that formatting chose. They count only for a node that is sure to begin the cluster.
 Status check_bootstrap_levels(io::FileSystem& files, const NodeOptions& options) {
   if (!options.is_controller || !other_controllers(options).empty()) return {};
@@ -207,6 +221,7 @@ Status check_storage(io::FileSystem& files, const NodeOptions& options, config::
       read_stored_metadata(files, options.metadata_log_dir, options.is_broker ? options.node_id : kNoBroker);
   if (metadata && own_replicas) *own_replicas = std::move(metadata->replicas);
   if (metadata && own_config) *own_config = metadata->node_configs[std::to_string(options.node_id.value)];
+  if (metadata && !metadata->has_records) TRY(check_metadata_place(files, options, stalled));
   // First, because the node may still start after UNSUPPORTED_VERSION.
   if (!config::is_tiering_enabled(options.given))
     for (const std::string& root : options.log_dirs)

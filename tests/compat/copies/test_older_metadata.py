@@ -115,3 +115,14 @@ def test_positions_outlast_a_restore_that_misses_their_topic(context, returns):
         create_unreplicated(node, "jobs")
         moldau(node, "produce", "jobs", input=b"new\n")
         assert consume("jobs")[0] == "new\n"
+
+
+def test_another_first_log_directory_is_refused(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None).start()
+    acknowledged, node = filled_topic(cluster, "orders", [1, 2, 3]), cluster.brokers[1]
+    node.stop()
+    node.properties["log.dirs"] = f"{node.folder / 'new'},{node.data}"
+    assert not try_start(node) and f"Set metadata.log.dir={node.data}." in node.log_tail()
+    node.properties["metadata.log.dir"] = str(node.data)
+    node.start(30)
+    expect_served(cluster, "orders", acknowledged)
