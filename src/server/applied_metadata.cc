@@ -17,7 +17,7 @@ bool has_only_metadata_copy(const NodeOptions& options, const Storage& storage) 
 
 Status check_applied_metadata(const NodeOptions& options, const Storage& storage) {
   const Offset end = storage.raft->next_offset();
-  if (end == Offset(0) || !has_only_metadata_copy(options, storage)) return {};
+  if (!has_only_metadata_copy(options, storage)) return {};
   for (const auto& directory : storage.directories) {
     const auto text =
         NodeState(directory->files(), directory->root()).read(NodeState::Section::kAppliedMetadata);

@@ -1,4 +1,5 @@
 """An only voter starts with an earlier copy of its metadata disk."""
+import re
 import shutil
 
 import pytest
@@ -126,3 +127,14 @@ def test_another_first_log_directory_is_refused(context):
     node.properties["metadata.log.dir"] = str(node.data)
     node.start(30)
     expect_served(cluster, "orders", acknowledged)
+
+
+def test_a_mount_point_that_was_formatted_again_is_refused(context):
+    node = stopped_with_older_metadata(context)
+    unmount(context.folder / "metadata")
+    del node.properties["controller.quorum.voters"]
+    node.properties["controller.quorum.bootstrap.servers"] = f"127.0.0.1:{node.controller_port}"
+    cluster_id = re.search("cluster.id=(.*)", (node.data / "meta.properties").read_text())[1]
+    run([node.program, "storage", "format", "--standalone", "--ignore-formatted", "--cluster-id", cluster_id,
+         "--config", node.write_properties()], check=True)
+    assert not try_start(node) and "Mount the current disk" in node.log_tail()
