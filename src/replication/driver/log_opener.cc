@@ -86,8 +86,11 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
                                       !replicas_.lane_of(id).host()->remote_logs};
   facts.other_logs = found_.current.count(name) > (facts.own_log ? 1U : 0U);
   // No other replica could complete the target of an unfinished move. A swap renames the source to -delete first.
-  const bool may_be_missing = !facts.future || (partition->replicas.size() == 1 && !assigned_root(id) &&
-                                                !deleted_names_.contains(name));
+  const auto [futures, futures_end] = found_.futures.equal_range(name);
+  const bool was_assigned = std::any_of(
+      futures, futures_end, [&](const auto& each) { return each.second.root == assigned_root(id); });
+  const bool may_be_missing =
+      !facts.future || (partition->replicas.size() == 1 && !was_assigned && !deleted_names_.contains(name));
   if (starting_ && !facts.own_log && may_be_missing && !facts.unopened_directory && !verdicts_.contains(id)) {
     const auto [first, end] = found_.current.equal_range(name);
     const bool was_deleted = deleted_names_.contains(name) || std::any_of(first, end, [&](const auto& other) {

@@ -56,8 +56,8 @@ def test_a_disk_that_is_mounted_under_a_running_node_stays_untouched(context):
     assert files() == before
 
 
-@pytest.mark.parametrize("returns", [True, False])
-def test_a_half_copied_move_waits_for_its_source_disk(context, returns):
+@pytest.mark.parametrize(("absent", "returns"), [("disk", True), ("disk", False), ("log", True)])
+def test_a_half_copied_move_waits_for_its_source(context, absent, returns):
     cluster, broker, disk, acknowledged = only_replica(context)
     alter_configs(broker.port, "1", {"replica.alter.log.dirs.io.max.bytes.per.second": "2000"}, BROKER)
     acknowledged += [write(broker, "orders", bytes(1000)) for _ in range(200)]
@@ -65,12 +65,12 @@ def test_a_half_copied_move_waits_for_its_source_disk(context, returns):
     broker.call("AlterReplicaLogDirs", 2, {"dirs": [{"path": str(target), "topics": [{"name": "orders", "partitions": [0]}]}]})
     wait_until(lambda: any(acknowledged[1].value in path.read_bytes() for path in target.glob("*-future/*.log")), PATIENCE_S, "a part")
     broker.stop()
-    unmount(disk)
+    unmount(disk) if absent == "disk" else (disk / "orders-0").rename(context.folder / "away")
     broker.start()
     command = expect_offline(cluster, "orders")
     if returns:
         broker.stop()
-        mount(disk)
+        mount(disk) if absent == "disk" else (context.folder / "away").rename(disk / "orders-0")
         broker.start()
         expect_served(cluster, "orders", acknowledged)
     else:
