@@ -180,11 +180,15 @@ class ImageRecovery {
     };
     if (std::ranges::any_of(nodes_, knew_it_earlier)) return;  // deleted while its broker was down
     if (const TopicImage* namesake = replay_.image().topic(topic.name)) {
-      if (listed_.contains(namesake->id))
-        return notes_.push_back(
-            fmt::format("topic {} has logs with two topic ids. It gets id {}; brokers keep the logs of id {} "
-                        "in -stray directories",
-                        topic.name, namesake->id.text(), id.text()));
+      const ClusterImage& newest = std::ranges::max_element(nodes_, is_older, &NodeBackup::image)->image;
+      const bool is_later = is_older(source_, newest) && newest.topic(id);
+      const bool has_logs = listed_.contains(namesake->id);
+      if (has_logs)
+        notes_.push_back(fmt::format(
+            "topic {} has logs with two topic ids. It gets id {}; brokers keep the logs of id {} "
+            "in -stray directories",
+            topic.name, (is_later ? id : namesake->id).text(), (is_later ? namesake->id : id).text()));
+      if (has_logs && !is_later) return;
       write(protocol::RemoveTopicRecord{.topic_id = namesake->id});
     }
     write(protocol::TopicRecord{.name = topic.name, .topic_id = id});

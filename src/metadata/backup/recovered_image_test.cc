@@ -119,13 +119,18 @@ TEST_F(RecoveredImageTest, AddsPartitionsWithoutGaps) {
   EXPECT_FALSE(recover_image(replay_.image(), nodes_, 1));
 }
 
-TEST_F(RecoveredImageTest, ARecreatedTopicReplacesOnlyANamesakeWithoutLogs) {
+TEST_F(RecoveredImageTest, ARecreatedTopicReplacesANamesakeThatIsGone) {
   has_log(1, 0, 1, kOther);
   EXPECT_EQ(recovered().image.topic("orders")->id, kOther);
   EXPECT_EQ(*recovered().image.config(ConfigType::kTopic, "orders", "retention.ms"), "-1");
   has_log(2, 5, 1);
   EXPECT_EQ(recovered().image.topic("orders")->id, kOrders);
   EXPECT_TRUE(recovered().notes.at(0).contains(kOther.text()));
+  const ClusterImage backup = replay_.image();
+  write(protocol::RemoveTopicRecord{.topic_id = kOrders});
+  write(protocol::TopicRecord{.name = "orders", .topic_id = kOther});
+  nodes_[0].image = replay_.image();
+  EXPECT_EQ(recover_image(backup, nodes_, 1)->image.topic("orders")->id, kOther);
 }
 
 TEST_F(RecoveredImageTest, ATopicDeletedWhileItsBrokerWasDownStaysDeleted) {
