@@ -53,10 +53,12 @@ BrokerId most_trusted_replica(const PartitionRegistration& p) {
 
 class ImageRecovery {
  public:
-  ImageRecovery(const ClusterImage& source, std::span<const NodeBackup> nodes)
+  ImageRecovery(const ClusterImage& source, std::span<const NodeBackup> nodes,
+                const PartitionCounts& configured)
       : source_(source),
         version_(source.metadata_version()),
         nodes_(nodes),
+        configured_(configured),
         replay_(std::make_shared<ClusterImage>(source)) {
     for (const NodeBackup& node : nodes)
       for (const ListedLog& log : node.logs) {
@@ -67,6 +69,7 @@ class ImageRecovery {
   }
 
   Result<RecoveredImage> run(WallMs now) {
+    note_absent_disks();
     fence_brokers();
     pause_cleanup();
     keep_remote_segments();
@@ -91,6 +94,29 @@ class ImageRecovery {
     encoded.add(record, version);
     if (status_)
       status_ = replay_.replay(encoded[0], {source_.offset(), source_.epoch(), source_.last_timestamp()});
+  }
+
+  void note_absent_disks() {
+    source_.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+      const auto node = std::ranges::find(nodes_, id, &NodeBackup::node);
+      const auto is_listed = [&](const Uuid& disk) {
+        return std::ranges::count(node->directories, disk) > 0;
+      };
+      if (node != nodes_.end() && std::ranges::all_of(broker.log_dirs, is_listed)) return;
+      lacks_disks_ = true;
+      if (node != nodes_.end())
+        notes_.push_back(fmt::format(
+            "node {} lacks a log directory that it has had. If that disk is only not mounted, mount it and "
+            "repeat the recovery before you start a node",
+            id.value));
+    });
+  }
+
+  // The count decides where a group or a transactional id is stored, and the last partitions may be on an absent disk.
+  int32_t least_partitions(const TopicImage& topic) const {
+    const auto count = configured_.find(topic.name);
+    const bool applies = lacks_disks_ && !source_.topic(topic.id) && count != configured_.end();
+    return applies ? static_cast<int32_t>(count->second) : static_cast<int32_t>(topic.partitions.size());
   }
 
   void fence_brokers() {
@@ -206,7 +232,7 @@ class ImageRecovery {
   void reset_topic(const TopicImage& topic) {
     auto& logs = listed_[topic.id].partitions;
     const auto known = static_cast<int32_t>(topic.partitions.size());
-    const int32_t last = std::max(known - 1, logs.empty() ? 0 : logs.rbegin()->first.value);
+    const int32_t last = std::max(least_partitions(topic) - 1, logs.empty() ? 0 : logs.rbegin()->first.value);
     if (last >= known && last > kMaxListedPartition) {
       status_ =
           invalid_config(fmt::format("the log {}-{} has an implausible partition number. Move its directory "
@@ -218,6 +244,7 @@ class ImageRecovery {
       notes_.push_back(
           fmt::format("topic {} has logs for {} partitions, and grows from {}", topic.name, last + 1, known));
     remove_partitions(topic);
+    const LogHolders of_last = logs.empty() ? LogHolders() : logs.rbegin()->second;
     int32_t without_log = 0, moved = 0;
     for (int32_t number = 0; number <= last; ++number) {
       const PartitionId index(number);
@@ -225,7 +252,7 @@ class ImageRecovery {
       const PartitionRegistration* before = topic.partition(index);
       PartitionRegistration partition = before ? *before : PartitionRegistration{};
       // A new partition whose logs are all missing goes to the brokers of the last one.
-      assign(partition, before || !holders.empty() ? holders : logs.rbegin()->second, number);
+      assign(partition, before || !holders.empty() ? holders : of_last, number);
       without_log += holders.empty() ? 1 : 0;
       moved += before && before->replicas != partition.replicas ? 1 : 0;
       include_known_epochs({topic.id, index}, partition);
@@ -317,6 +344,8 @@ class ImageRecovery {
   const ClusterImage& source_;
   const MetadataVersion& version_;
   std::span<const NodeBackup> nodes_;
+  const PartitionCounts& configured_;
+  bool lacks_disks_ = false;
   ImageReplay replay_;
   std::map<Uuid, ListedTopic> listed_;
   std::vector<std::string> notes_;
@@ -331,8 +360,8 @@ bool is_older(const ClusterImage& image, const ClusterImage& other) {
 }
 
 Result<RecoveredImage> recover_image(const ClusterImage& source, std::span<const NodeBackup> nodes,
-                                     WallMs now) {
-  return ImageRecovery(source, nodes).run(now);
+                                     WallMs now, const PartitionCounts& configured) {
+  return ImageRecovery(source, nodes, configured).run(now);
 }
 
 }  // namespace moldau

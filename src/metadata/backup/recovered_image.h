@@ -5,6 +5,7 @@
 //   NoTrustedIsr    no partition has a leader, and the logs decide who gets elected
 //   NoHiddenLog     a listed log is a replica, unless an assigned one supersedes it, its topic is known to be deleted, or a note names it
 #pragma once
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -21,8 +22,10 @@ struct RecoveredImage {
 // By Raft's rule: the epoch of the last record, then its offset.
 bool is_older(const ClusterImage& image, const ClusterImage& other);
 
-// `nodes`: at most one backup for each stopped node.
+using PartitionCounts = std::map<std::string_view, int64_t>;  // by topic
+
+// `nodes`: at most one backup for each stopped node. `configured`: of the coordinators' topics, where known.
 Result<RecoveredImage> recover_image(const ClusterImage& source, std::span<const NodeBackup> nodes,
-                                     WallMs now);
+                                     WallMs now, const PartitionCounts& configured = {});
 
 }  // namespace moldau

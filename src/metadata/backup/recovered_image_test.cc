@@ -119,6 +119,16 @@ TEST_F(RecoveredImageTest, AddsPartitionsWithoutGaps) {
   EXPECT_FALSE(recover_image(replay_.image(), nodes_, 1));
 }
 
+TEST_F(RecoveredImageTest, ARebuiltTopicGetsItsConfiguredSizeOnlyIfLogsMayBeAbsent) {
+  has_log(1, 0, 1, kOther);
+  const auto rebuilt = [&] {
+    return *recover_image(replay_.image(), nodes_, 1, {{"orders", 3}})->image.topic(kOther);
+  };
+  EXPECT_EQ(rebuilt().partitions.size(), 1U);
+  nodes_.resize(1);
+  EXPECT_EQ(rebuilt().partition(PartitionId(2))->replicas, ReplicaList{1});
+}
+
 TEST_F(RecoveredImageTest, ARecreatedTopicReplacesANamesakeThatIsGone) {
   has_log(1, 0, 1, kOther);
   EXPECT_EQ(recovered().image.topic("orders")->id, kOther);

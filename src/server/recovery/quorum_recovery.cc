@@ -11,6 +11,7 @@
 #include "base/history_number.h"
 #include "log/node_state/node_state.h"
 #include "metadata/replay/image_writer.h"
+#include "metadata/topic_names.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
 #include "raft/fresh_voter.h"
@@ -99,6 +100,14 @@ Result<OffsetAndEpoch> start_of_new_history(const RecoveryRequest& request, cons
                         LeaderEpoch(history * kEpochsPerHistory + jitter)};
 }
 
+// The file of a mere controller need not have the brokers' values.
+PartitionCounts coordinator_partitions(const NodeOptions& options) {
+  if (!options.is_broker) return {};
+  return {{kConsumerOffsetsTopic, options.integer("offsets.topic.num.partitions")},
+          {kTransactionStateTopic, options.integer("transaction.state.log.num.partitions")},
+          {kShareGroupStateTopic, options.integer("share.coordinator.state.topic.num.partitions")}};
+}
+
 Status write_recovered_snapshot(io::FileSystem& files, const NodeOptions& options, const RecoveryPlan& plan,
                                 Uuid directory_id, WallMs now) {
   VoterHistory::InForce voters;
@@ -137,7 +146,8 @@ Result<RecoveryPlan> plan_recovery(const NodeOptions& options, const RecoveryReq
   std::set<int32_t> expected = former_voters(request, plan.source);
   TRY(check_new_voters(options, expected, plan.dynamic));
   TRY_ASSIGN(plan.snapshot, start_of_new_history(request, plan.source, random));
-  TRY_ASSIGN(plan.recovered, recover_image(plan.source.image, request.nodes, now));
+  TRY_ASSIGN(plan.recovered,
+             recover_image(plan.source.image, request.nodes, now, coordinator_partitions(options)));
   if (is_older(plan.source.image, newest.image))
     plan.recovered.notes.push_back(
         fmt::format("node {} has newer metadata than the backup; moldau quorum recover would use that",
