@@ -92,6 +92,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("cleanup_paused", report.cleanup_paused);
   member("scrub", report.scrub);
   member("controllers", report.controllers);
+  member("older_controllers", report.older_controllers);
   member("tier", report.tier);
   member("holds", report.holds);
   member("remote_damage", report.remote_damage);

@@ -5,6 +5,7 @@
 #include "admin/storage/restored_logs.h"
 #include "config/cleanup_pause.h"
 #include "config/value.h"
+#include "metadata/safety_version.h"
 #include "replication/logs/lane_survey.h"
 #include "replication/partition/lane_damage.h"
 
@@ -237,6 +238,9 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     const auto image = parts_.image();
     for (const auto& [id, target] : peers_.targets(*image))
       if (!image->broker(id)) report.controllers.push_back(id.value);
+    image->controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
+      if (!has_conflicts_version(controller.features)) report.older_controllers.push_back(id.value);
+    });
     if (stuck_dead_letters_) report.stuck_dead_letters = stuck_dead_letters_();
     if (stalled_mirrors_) report.stalled_mirrors = stalled_mirrors_();
     if (stalled_queues_) report.stalled_queues = stalled_queues_();

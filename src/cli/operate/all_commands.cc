@@ -112,6 +112,7 @@ void add_quorum_actions(CommandLine& line) {
       ->allow_extra_args(false);
   CLI::App& remove = line.add("remove", "remove a voter, unless the others would have no majority",
                               [options](Session& s) { return remove_voter(s, *options); });
+  remove.add_flag("--unregister", options->unregister, "forget a former voter that has stopped for good");
   for (CLI::App* app : {&add, &remove}) {
     add_node_id(*app, options->id, "the controller's node id");
     app->add_option("--directory-id", options->directory_id,

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include <ostream>
 
 #include "admin/health/verdict.h"
@@ -93,6 +95,25 @@ void warn_of_ignored_min_isr(Session& session, const health::ClusterState& state
                              fmt::join(ids, ", "), warning));
 }
 
+void warn_of_retired_controllers(Session& session, const health::ClusterState& state) {
+  std::set<int32_t> older;
+  for (const auto& [node, report] : state.storage)
+    older.insert(report.older_controllers.begin(), report.older_controllers.end());
+  for (const int32_t id : older)
+    if (!state.quorum.voter(id))
+      session.warn(fmt::format(
+          "warning: controller {0} is no voter, but is registered as Kafka or an older release. That turns "
+          "off "
+          "the protection against missing disks. If it has stopped for good, run `moldau quorum remove {0} "
+          "--unregister`",
+          id));
+}
+
+void warn_of_weak_protection(Session& session, const health::ClusterState& state) {
+  warn_of_ignored_min_isr(session, state);
+  warn_of_retired_controllers(session, state);
+}
+
 using HealthJudge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
 using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
@@ -134,7 +155,7 @@ Status check_health(Session& session, const WaitOptions& options) {
         {"partitions", state ? Cell(static_cast<int64_t>(state->partitions.size())) : Cell()},
         {"placeholders", state ? placeholders_cell(state->placeholders()) : Cell()}};
   };
-  return run_check(session, options, health::judge_health, fields, warn_of_ignored_min_isr);
+  return run_check(session, options, health::judge_health, fields, warn_of_weak_protection);
 }
 
 Status check_safe_to_stop(Session& session, int32_t node, const WaitOptions& options) {

@@ -12,6 +12,7 @@
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/remove_raft_voter.h"
+#include "protocol/messages/unregister_controller.h"
 
 namespace moldau::cli {
 namespace {
@@ -80,6 +81,18 @@ Status change_voters(Session& session, Request request, std::string_view result)
   return {};
 }
 
+Status unregister_controller(Session& session, const health::QuorumView& view, int32_t id) {
+  if (view.voter(id))
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("node {} is a voter. Remove it without --unregister, and stop it first", id));
+  TRY_ASSIGN(const auto reply,
+             session.cluster.ask(protocol::UnregisterControllerRequest{.controller_id = id}));
+  if (reply->error_code != 0)
+    return std::unexpected(answer_error(fmt::format("node {}", id), reply->error_code, reply->error_message));
+  print(session.out, session.format, Description{{{"node", id}, {"result", "unregistered"}}, {}});
+  return {};
+}
+
 }  // namespace
 
 Status show_quorum(Session& session) {
@@ -121,6 +134,7 @@ Status add_voter(Session& session, const VoterOptions& options) {
 Status remove_voter(Session& session, const VoterOptions& options) {
   TRY_ASSIGN(const auto directory_id, given_directory_id(options));
   TRY_ASSIGN(const QuorumSurvey survey, survey_for_change(session.cluster));
+  if (options.unregister) return unregister_controller(session, survey.view, options.id);
   protocol::RemoveRaftVoterRequest request;
   request.voter_id = options.id;
   TRY_ASSIGN(request.voter_directory_id, choose_leaving_voter(survey.view, options.id, directory_id));

@@ -11,6 +11,7 @@ struct VoterOptions {
   int32_t id = 0;
   std::string directory_id;            // empty: the one that the quorum's leader knows
   std::vector<std::string> listeners;  // NAME://host:port; only for add
+  bool unregister = false;             // only for remove
 };
 
 Status show_quorum(Session& session);

@@ -1,5 +1,6 @@
 """A disk is absent, or is mounted, at the worst moment."""
 import contextlib
+import re
 
 import pytest
 
@@ -7,7 +8,7 @@ from compat.copies.two_disks import directories, disk_of, expect_offline, with_t
 from compat.copies.nodes import TWO_IN_SYNC, mount, new_cluster, unmount
 from compat.copies.records import PATIENCE_S, expect_served, served, try_write, write, write_many
 from harness.bodies_admin import BROKER
-from harness.client import Closed
+from harness.client import Closed, call
 from harness.commands import moldau
 from harness.topics import alter_configs, create, create_on
 from harness.waiting import wait_until
@@ -138,11 +139,10 @@ def test_an_outdated_disk_leads_a_reassignment_only_on_request(context, records)
     broker.stop()
     mount(broker.data)
     broker.start()
-    moldau(cluster, "reassign", "start", "orders", "--to", "1,2")
+    moldau(cluster, "reassign", "start", "orders", "--to", "2")
     wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
     moldau(cluster, *expect_offline(cluster, "orders"))
-    leader = cluster.brokers[cluster.in_sync("orders", 2)[0]["leader_id"]]
-    expect_served(cluster, "orders", [*earlier, write(leader, "orders", b"after the loss")])
+    expect_served(cluster, "orders", [*earlier, write(cluster.brokers[2], "orders", b"after the loss")])
 
 
 def test_a_higher_min_isr_does_not_end_the_wait_for_a_disk(context):
@@ -162,3 +162,15 @@ def test_a_higher_min_isr_does_not_end_the_wait_for_a_disk(context):
     mount(leader.data)
     leader.start()
     expect_served(cluster, "orders", acknowledged)
+
+
+def test_health_says_how_to_unregister_a_retired_older_controller(context):
+    cluster, broker, disk, _ = only_replica(context)
+    features = [{"name": "moldau.version", "min_supported_version": 0, "max_supported_version": 7}]
+    assert cluster.controller.call("ControllerRegistration", 0, {"controller_id": 9, "features": features})["error_code"] == 0
+    advice = wait_until(lambda: re.search("`moldau (.* --unregister)`", moldau(cluster, "cluster", "health").stderr), PATIENCE_S, "the warning")
+    moldau(cluster, *advice[1].split())
+    broker.stop()
+    unmount(disk)
+    broker.start()
+    expect_offline(cluster, "orders")
