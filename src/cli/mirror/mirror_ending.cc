@@ -6,6 +6,7 @@
 
 #include "cli/mirror/cluster_facts.h"
 #include "cli/mirror/mirror_views.h"
+#include "client/admin/configs.h"
 #include "client/topics.h"
 #include "protocol/messages/delete_topics.h"
 
@@ -37,6 +38,26 @@ void warn_of_local_groups(Session& session, const MirrorStatus& status) {
     session.warn(fmt::format(
         "group {} keeps the offsets that it has in this cluster, because it has members or commits here",
         group));
+}
+
+// The policy is empty while the source's is in doubt. A wrong guess would delete records, so the operator must choose.
+void warn_of_empty_policies(Session& session, const MirrorStatus& stopped) {
+  std::vector<client::ConfigResource> topics;
+  topics.reserve(stopped.topics.size());
+  for (const auto& [name, topic] : stopped.topics) topics.push_back({ConfigKind::kTopic, name});
+  const auto described =
+      describe_configs(session.cluster, topics, {std::vector<std::string_view>{"cleanup.policy"}});
+  if (!described) return session.warn("cannot check cleanup.policy: " + described.error().message);
+  for (size_t i = 0; i < topics.size(); ++i) {
+    const auto& [error, entries] = (*described)[i];
+    if (error)
+      session.warn("cannot check cleanup.policy: " + error->message);
+    else if (!entries.empty() && entries.front().value == "")
+      session.warn(
+          fmt::format("topic {0} has an empty cleanup.policy, so it keeps all records. Check its retention, "
+                      "then run `moldau config alter topic {0} --set cleanup.policy=POLICY`",
+                      topics[i].name));
+  }
 }
 
 class Promotion {
@@ -283,6 +304,7 @@ Status stop_mirror(Session& session, const MirrorEnding& options) {
   TRY_ASSIGN(const MirrorStatus stopped, stop_and_wait(session, options));
   groups ? rewind_groups(session, *groups, stopped)
          : session.warn("cannot check the groups: " + groups.error().message);
+  warn_of_empty_policies(session, stopped);
   for (const std::string& problem : before.problems)
     session.warn("the last poll of topics and groups: " + problem);
   Table table{"partitions",

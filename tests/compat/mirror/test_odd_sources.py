@@ -195,6 +195,8 @@ def test_only_a_confirmed_copy_takes_a_stricter_cleanup(context):
         mirror.partition(name, state="FAILED")
     mirror.until(lambda _: [values("good"), values("table")] == [("compact", "1"), ("delete", "-1")])
     assert [values("failed"), values("failed_table")] == [("", "-1"), ("", "-1")]
+    mirror.run("stop", "--yes")
+    assert [name for name in source.logs if f"topic {name} has an empty cleanup.policy" in mirror.stderr] == ["failed", "failed_table"]
 
 
 def test_promote_waits_while_the_source_starts_before_the_copy(context):
