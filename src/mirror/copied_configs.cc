@@ -28,12 +28,14 @@ std::vector<std::string_view> source_config_keys() {
           "retention.ms",
           "segment.bytes",
           "segment.ms",
+          kSourcePauseKey,
           kTimestampAfter,
           kTimestampBefore,
           kTimestampDifference};
 }
 
 config::Properties copied_configs(config::Properties of_source) {
+  if (of_source.erase(std::string(kSourcePauseKey)) > 0) of_source["cleanup.policy"] = "";
   if (const auto both = of_source.extract(kTimestampDifference)) {
     for (const char* key : {kTimestampBefore, kTimestampAfter})
       if (config::parse_integer(of_source[key]).value_or(INT64_MAX) == INT64_MAX)

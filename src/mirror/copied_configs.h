@@ -6,6 +6,9 @@
 
 namespace moldau::mirror {
 
+// A topic of Moldau shows this key only on request, and only during the pause.
+inline constexpr std::string_view kSourcePauseKey = "log.cleanup.paused";
+
 std::vector<std::string_view> source_config_keys();  // to ask the source for
 // The local values for the source's effective ones.
 config::Properties copied_configs(config::Properties of_source);

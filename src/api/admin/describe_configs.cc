@@ -10,6 +10,7 @@
 #include "api/repeats.h"
 #include "api/services.h"
 #include "base/arena.h"
+#include "config/cleanup_pause.h"
 #include "config/documentation.h"
 #include "config/resolution.h"
 #include "config/value.h"
@@ -96,6 +97,10 @@ class Description {
     TRY(validate_topic_name(name));
     if (!image_.topic(name)) return fail(ErrorCode::kUnknownTopicOrPartition);
     resource(config::topic_keys(), ConfigType::kTopic, name, Source::kTopic);
+    // A mirror asks for it by name, and may have no right to describe brokers.
+    constexpr std::string_view kPause = "log.cleanup.paused";
+    if (wanted_.contains(kPause) && config::is_cleanup_paused(broker_) && !is_internal_topic(name))
+      broker_key(kPause, "true", {});
     return {};
   }
 

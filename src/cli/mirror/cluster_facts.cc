@@ -48,6 +48,7 @@ Status read_copied_configs(Cluster& cluster, const std::vector<client::ConfigRes
     config::Properties values;
     for (const ConfigEntry& entry : described[i].entries)
       if (entry.value) values[entry.name] = *entry.value;
+    if (values.erase(std::string(mirror::kSourcePauseKey)) > 0) facts.cleanup_paused.insert(topics[i].name);
     facts.configs[topics[i].name] = mirror::copied_configs(std::move(values));
   }
   return {};
@@ -107,6 +108,11 @@ std::optional<MirrorDifference> compare_topic_facts(const std::string& name,
     return MirrorDifference{subject, "the source has fewer partitions"};
   if (source.ranges.contains({name, count}) || !local.ranges.contains({name, count - 1}))
     return MirrorDifference{subject, "the source has more partitions", true};
+  if (source.cleanup_paused.contains(name))
+    return MirrorDifference{
+        subject,
+        "the source has log.cleanup.paused=true. Check the topic's configuration there, then end the pause",
+        true};
   if (!source.configs.contains(name) || !local.configs.contains(name)) return std::nullopt;
   config::Properties ours = local.configs.at(name);
   for (const auto& [key, value] : source.configs.at(name))

@@ -15,6 +15,7 @@ struct ClusterFacts {
   std::map<std::string, Uuid> topic_ids;  // of all topics
   std::map<TopicPartitionName, OffsetRange> ranges;
   std::map<std::string, config::Properties> configs;  // the copied ones, if they may be read
+  std::set<std::string> cleanup_paused;               // topics
   std::map<std::string, std::map<TopicPartitionName, int64_t>> groups;
   std::map<TopicPartitionName, BrokerId> leaders;
   std::map<std::string, BrokerId> occupied_groups;  // those that may have members, with their coordinators

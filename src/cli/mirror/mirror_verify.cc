@@ -66,7 +66,9 @@ Status verify_against(Session& session, Cluster& source, const MirrorStatus& sta
         ++partitions;
         OffsetRange copied = ours.ranges[name];
         if (partition.stop_offset >= 0) copied.end = partition.stop_offset;
-        const bool is_compacted = ours.configs[name.topic]["cleanup.policy"].contains("compact");
+        const std::string& policy = ours.configs[name.topic]["cleanup.policy"];
+        const bool is_compacted =
+            (policy.empty() ? theirs.configs[name.topic]["cleanup.policy"] : policy).contains("compact");
         if (auto difference =
                 verify_partition({source, session.cluster, name, theirs.leaders[name], ours.leaders[name]},
                                  theirs.ranges[name], copied, is_compacted, has_stopped(topic)))

@@ -3,6 +3,7 @@ import shutil
 
 from compat.mirror.mirroring import Mirror, node, write
 from harness.broker import MOLDAU
+from harness.cases import Context
 from harness.commands import moldau, receive
 from harness.processes import run
 from harness.raw_producer import RawProducer
@@ -37,6 +38,20 @@ def test_a_promoted_topic_is_neither_continued_nor_copied_again(context):
     assert "written here" in mirror.run("recover", "t", "--recopy", "--yes", code=1)
     assert mirror.run("stop", "--yes")[0]["stop_offset"] == 1
     assert receive(mirror.target, "t") == ["0 theirs", "2 ours"]
+
+
+def test_a_copy_has_no_cleanup_while_the_source_has_paused_its_own(context: Context) -> None:
+    def policy() -> str:
+        request = {"resources": [{"resource_type": 2, "resource_name": "t", "configuration_keys": ["cleanup.policy"]}]}
+        return str(mirror.target.call("DescribeConfigs", 4, request)["results"][0]["configs"][0]["value"])
+    source, mirror = backed_up(context)
+    for side in (source, mirror.target):  # a pause here must not delay the promotion
+        moldau(side, "config", "alter", "broker", "default", "--set", "log.cleanup.paused=true")
+    mirror.until(lambda _: policy() == "")
+    assert "log.cleanup.paused" in mirror.run("promote", "--max-wait", "4", code=1)
+    moldau(source, "config", "alter", "broker", "default", "--set", "log.cleanup.paused=false")
+    mirror.run("promote")
+    assert policy() == "delete"
 
 
 def test_the_transactions_of_a_topic_that_the_backup_lacks_can_be_aborted(context):
