@@ -63,8 +63,9 @@ def share_groups_follow_their_topics(context):
     delete_on(node, "jobs")
     share.join(node, "g", "jobs", 0)
     create_unreplicated(node, "jobs")
+    append(node, "jobs", batch([b"early"], -1))
     share.join(node, "g", "jobs", 1)
-    assert share.offsets(node, "g") == {FIRST: (-1, -1)}
+    assert share.offsets(node, "g") == {FIRST: (0, 1)}
 
 
 @case()

@@ -79,6 +79,8 @@ class ShareGroup final : public Group {
   uint64_t checked_topics = 0;   // the version of the cluster's topics that needed no change of the group
   int32_t used_state_epoch = 0;  // the highest that a share coordinator may have received
   int32_t retry_ms = 0;          // the last pause after a failed change of state
+  // Subscribed topics that were deleted with their state, until a topic of that name is initialized. The values are unused.
+  PersistentMap<std::string, bool> deleted_topics;
 
  private:
   std::string id_;

@@ -113,13 +113,19 @@ TEST_F(ShareGroups, AResetCreatesTheGroupAndNeedsItEmpty) {
   EXPECT_EQ(reset("t", 0, 6).error().code, kNonEmptyGroup);
 }
 
-TEST_F(ShareGroups, ARecreatedTopicStartsAgain) {
+TEST_F(ShareGroups, ARecreatedTopicStartsAtZeroUntilItsOffsetsAreDeleted) {
   join_and_initialize();
   base.delete_topic("t");
   resume();
   EXPECT_TRUE(group()->state->empty());
   base.topic("t", 1);
   EXPECT_EQ(poll("a"), 0U);
+  const StateChange change = resume();
+  EXPECT_EQ(change.start_offsets, std::vector{Offset(0)});
+  finish(change);
+  heartbeat("a", kLeaveEpoch);
+  finish(*delete_state());
+  join("a", {"t"});
   EXPECT_EQ(resume().start_offsets, std::vector{Offset(-1)});
 }
 

@@ -37,6 +37,23 @@ bool lists_topic(const StatePartitions& state, const Uuid& topic) {
          std::ranges::binary_search(state.deleting, topic);
 }
 
+void remember_deleted_topics(ShareGroup& group, const std::vector<Uuid>& deleted, const ClusterDelta& delta) {
+  for (const Uuid& id : deleted)
+    if (has_topic(group.state->initialized, id))
+      if (const TopicImage* topic = delta.before->topic(id)) group.deleted_topics.set(topic->name, true);
+  const auto names = group.deleted_topics;
+  names.for_each([&](const std::string& name, bool /*unused*/) {
+    if (!group.is_subscribed_to(name)) group.deleted_topics.erase(name);
+  });
+}
+
+// A group that has been reading a topic must not skip the first records of an added (KAFKA-20742) or re-created partition.
+Offset first_start_offset(const ShareGroup& group, const TopicImage& topic) {
+  const bool was_read =
+      has_topic(group.state->initialized, topic.id) || group.deleted_topics.contains(topic.name);
+  return was_read ? Offset(0) : kUninitializedStartOffset;
+}
+
 // A partition that is named twice gets the last offset.
 std::map<TopicPartition, Offset> valid_offsets(const protocol::AlterShareGroupOffsetsRequest& request,
                                                const ClusterImage& image,
@@ -101,9 +118,11 @@ void StatePlanner::on_image(const ClusterDelta& delta) {
                    [&](const Uuid& id, const auto& /*change*/) { deleted.push_back(id); });
   if (deleted.empty() && delta.features.empty()) return;
   for (const auto& [id, any] : groups_.all()) {
-    const auto* group = dynamic_cast<const ShareGroup*>(any.get());
+    auto* group = dynamic_cast<ShareGroup*>(any.get());
     const auto is_listed = [&](const Uuid& topic) { return lists_topic(*group->state, topic); };
-    if (group && (!delta.features.empty() || std::ranges::any_of(deleted, is_listed))) schedule(id);
+    if (!group || (delta.features.empty() && std::ranges::none_of(deleted, is_listed))) continue;
+    remember_deleted_topics(*group, deleted, delta);
+    schedule(id);
   }
 }
 
@@ -120,10 +139,8 @@ PlannedChange StatePlanner::resume(const std::string& group, Instant now) {
     out.effects = draft->take_effects();
   } else {
     StateChange change{.partitions = state.initializing};
-    // The group has been reading the topic, so it must not skip the first records of a new partition (KAFKA-20742).
     for (const TopicPartition& id : change.partitions)
-      change.start_offsets.push_back(has_topic(state.initialized, id.topic_id) ? Offset(0)
-                                                                               : kUninitializedStartOffset);
+      change.start_offsets.push_back(first_start_offset(draft->group(), *image_->topic(id.topic_id)));
     out = plan_initialization(*draft, std::move(change));
   }
   out.effects.then = [this, group](ErrorCode stored, Moment at) {
@@ -268,6 +285,10 @@ Effects StatePlanner::finish(const std::string& group, const StateChange& change
     std::ranges::copy_if(state.initializing, std::back_inserter(state.initialized), is_done);
     std::erase_if(state.initializing, is_done);
   }
+  for (const TopicPartition& id : change.partitions)
+    if (const TopicImage* topic = image_->topic(id.topic_id);
+        topic && result.error_of(topic->id) == ErrorCode::kNone)
+      stored->deleted_topics.erase(topic->name);
   Draft draft(*stored);
   draft.set_state(std::move(state), *image_);
   Effects out = draft.take_effects();
