@@ -108,8 +108,13 @@ class RemoteLogs {
     Offset start;
     OffsetAndEpoch last;
   };
+  struct Successor {
+    TopicPartition partition;
+    LeaderEpoch epoch;        // in which it is to lead; an upload from this epoch on is an error
+    bool asks_store = false;  // segments that the metadata has lost are registered first
+  };
   using UploadedLogDone = std::move_only_function<void(Result<std::optional<UploadedLog>>)>;
-  virtual void find_uploaded_log(io::Lane& from, const TopicPartition& partition, UploadedLogDone done) = 0;
+  virtual void find_uploaded_log(io::Lane& from, const Successor& successor, UploadedLogDone done) = 0;
 
   // Whether every broker finds a segment for restart_state().
   virtual bool has_restart_state(const TopicPartition& partition, LeaderEpoch epoch, Offset offset) const = 0;

@@ -23,6 +23,7 @@ class PartitionDefence {
     complete_ = verdict.completeness == Completeness::kComplete;
     after_clean_stop_ = verdict.after_clean_stop;
     opened_end_ = log_end;
+    if (verdict.committed > log_end) lost_end_ = verdict.committed;
   }
   // For each state of the partition that the broker applies. `in_sync`: in the ISR of a leader.
   void observe(ConflictStanding standing, bool in_sync, bool leads) {
@@ -38,6 +39,8 @@ class PartitionDefence {
   bool may_be_old_copy(bool claim_accepted) const {
     return !is_current(claim_accepted) || (restarted_ && !after_clean_stop_);
   }
+  // The start found committed records missing, and the replica has neither regained them nor led since.
+  bool lacks_committed(Offset log_end) const { return log_end < lost_end_ && last_led_ == kNoLeaderEpoch; }
 
   // ---- as the leader
   void on_lead(LeaderEpoch epoch, Offset log_end) {
@@ -73,7 +76,7 @@ class PartitionDefence {
   bool after_clean_stop_ = false;
   bool may_yield_ = false;
   std::vector<BrokerId> given_up_;
-  Offset opened_end_{0}, led_from_{0};
+  Offset opened_end_{0}, lost_end_{0}, led_from_{0};
   LeaderEpoch last_led_ = kNoLeaderEpoch, doubted_epoch_ = kNoLeaderEpoch;
 };
 

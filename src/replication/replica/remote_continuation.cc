@@ -17,18 +17,19 @@ bool RemoteContinuation::is_blank() const {
 }
 
 // With unclean.leader.election.enable, the topic prefers a quick leader to its records.
-bool RemoteContinuation::is_needed(LeaderEpoch epoch, bool elected_uncleanly) const {
+bool RemoteContinuation::is_needed(LeaderEpoch epoch, bool elected_uncleanly) {
   if (!owner_.options().log.tiered() || !owner_.host().remote_logs || epoch <= ready_for_ || role_.leader())
     return false;
+  may_lack_committed_ = elected_uncleanly || role_.defence().lacks_committed(owner_.log().log_end());
   return restarted_in_ > ready_for_ || is_blank() ||
-         (elected_uncleanly && !owner_.options().unclean_leader_election);
+         (may_lack_committed_ && !owner_.options().unclean_leader_election);
 }
 
 void RemoteContinuation::start(io::Task done) {
   if (done_) return;
   done_ = std::move(done);
   owner_.host().remote_logs->find_uploaded_log(
-      owner_.host().lane, owner_.identity().id,
+      owner_.host().lane, {owner_.identity().id, role_.epoch(), may_lack_committed_},
       lifetime_.guard([this, epoch = role_.epoch()](const Found& found) { on_found(epoch, found); }));
 }
 
@@ -41,7 +42,7 @@ void RemoteContinuation::on_found(LeaderEpoch epoch, const Found& found) {
   }
   if (!*found) return finish(epoch, true);
   const auto& [start, last] = **found;
-  if (last.epoch >= epoch || !role_.follows(epoch) || !owner_.available()) return finish(epoch, false);
+  if (!role_.follows(epoch) || !owner_.available()) return finish(epoch, false);
   const auto own = owner_.log().leader_epochs().latest();
   const bool was_discarded = !is_blank() && own && own->epoch > last.epoch;
   if (was_discarded || owner_.log().log_end() > last.offset) return abort_decided(epoch, last);

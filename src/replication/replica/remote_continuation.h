@@ -10,8 +10,8 @@ class RemoteContinuation {
   RemoteContinuation(PartitionLog& owner, PartitionRole& role, PartitionFollower& follower)
       : owner_(owner), role_(role), follower_(follower) {}
 
-  // Whether start() must succeed before the replica leads in `epoch`.
-  bool is_needed(LeaderEpoch epoch, bool elected_uncleanly) const;
+  // Whether start() must succeed before the replica leads in `epoch`. Call it before each start().
+  bool is_needed(LeaderEpoch epoch, bool elected_uncleanly);
   // For a replica that follows nobody. `done` runs after the attempt, unless the partition retires or another attempt is running.
   void start(io::Task done);
 
@@ -28,6 +28,7 @@ class RemoteContinuation {
   PartitionFollower& follower_;
   LeaderEpoch ready_for_{0};     // it may lead in this epoch
   LeaderEpoch restarted_in_{0};  // above ready_for_: its transactions are not checked yet
+  bool may_lack_committed_ = false;
   io::Task done_;
   io::Timer pause_;
   io::Lifetime lifetime_;

@@ -8,10 +8,12 @@
 
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
+#include "config/value.h"
 #include "metadata/cluster_image.h"
 #include "metadata/topic_names.h"
 #include "tiered/read/deletion_checks.h"
 #include "tiered/read/disputed_segments.h"
+#include "tiered/read/upload_searches.h"
 
 namespace moldau::tiered {
 namespace {
@@ -33,17 +35,10 @@ std::move_only_function<void(Args...)> posting_to(io::Lane& lane,
   };
 }
 
-std::optional<ports::RemoteLogs::UploadedLog> uploaded_log_of(const SegmentTable& table) {
-  std::optional<ports::RemoteLogs::UploadedLog> log;
-  table.for_each_finished(Offset(0), [&](const RemoteSegment& segment) {
-    const OffsetAndEpoch last{segment.end_offset,
-                              segment.epoch_at(segment.end_offset).value_or(segment.epochs.front().epoch)};
-    if (!log) log = {segment.start_offset, last};
-    log->start = std::min(log->start, segment.start_offset);
-    if (last.epoch >= log->last.epoch) log->last = last;
-    return true;
-  });
-  return log;
+// The brokers create the catalog with the first topic that has this key.
+bool expects_catalog(const ClusterImage& image, const std::string& topic) {
+  const std::string* enabled = image.config(ConfigType::kTopic, topic, "remote.storage.enable");
+  return enabled && config::parse_boolean(*enabled) == true;
 }
 
 // The segment with the latest epoch, up to that of `first`, that has the offset before it.
@@ -80,6 +75,7 @@ struct RemoteReader::Started {
   Started(RemoteReader& reader, ports::ObjectStore& store, Catalog& source)
       : catalog(source),
         deletions(store, reader.key_prefix_),
+        uploads(reader.runtime_, store, source, reader.key_prefix_),
         objects(reader.runtime_, store, reader.key_prefix_, kReadDownloadBytes, reader.report_),
         restart_objects(reader.runtime_, store, reader.key_prefix_, kRestartDownloadBytes, reader.report_),
         segments(reader.runtime_, objects, reader.cache_, reader.report_,
@@ -89,6 +85,7 @@ struct RemoteReader::Started {
 
   Catalog& catalog;
   DeletionChecks deletions;
+  UploadSearches uploads;
   SegmentObjects objects;
   SegmentObjects restart_objects;  // neither consumers nor their quota delay a follower
   OpenSegments segments;
@@ -155,7 +152,7 @@ void RemoteReader::set_topics(TopicNames names) {
 }
 
 void RemoteReader::apply(std::shared_ptr<const ClusterImage> image, BrokerId self) {
-  lacks_catalog_ = !image->topic(kRemoteLogMetadataTopic);
+  image_ = image;
   confirmed_.keep_partitions([&](const TopicPartition& id) {
     const PartitionRegistration* partition = image->partition(id);
     return partition && partition->replicas.contains(self);
@@ -177,6 +174,7 @@ void RemoteReader::set_limits(const config::TierLimits& limits) {
 
 void RemoteReader::add_status(ports::TierStatus& status) const {
   report_.add_to(status);
+  if (started_) started_->uploads.add_to(status);
   if (status.read_error.empty()) status.read_error = confirmed_.error();
   status.cache_bytes = cache_.disk_bytes();
   status.cache_limit_bytes = cache_.limit();
@@ -190,6 +188,7 @@ void RemoteReader::close() {
   confirmed_.close();
   if (!started_) return;
   started_->deletions.close();
+  started_->uploads.close();
   started_->segments.close();
   started_->objects.close();
   started_->restart_objects.close();
@@ -427,19 +426,14 @@ void RemoteReader::advance_scrub(ScrubStep step, Instant deadline, ScrubDone don
 
 // ---- restarts of followers
 
-void RemoteReader::find_uploaded_log(io::Lane& from, const TopicPartition& partition, UploadedLogDone done) {
-  lane_.post(lifetime_.guard([this, partition, done = posting_to(from, std::move(done))]() mutable {
-    const auto not_loaded =
-        fail(ErrorCode::kReplicaNotAvailable, "the metadata of remote segments is not loaded yet");
-    if (!is_running()) return done(not_loaded);
-    if (lacks_catalog_) return done(std::optional<UploadedLog>());
-    started_->catalog.catch_up(
-        partition,
-        lifetime_.guard([this, partition, not_loaded, done = std::move(done)](const Status& status) mutable {
-          if (!status) return done(std::unexpected(status.error()));
-          const auto table = started_->catalog.table(partition);
-          table ? done(uploaded_log_of(*table)) : done(not_loaded);
-        }));
+void RemoteReader::find_uploaded_log(io::Lane& from, const Successor& successor, UploadedLogDone done) {
+  lane_.post(lifetime_.guard([this, successor, done = posting_to(from, std::move(done))]() mutable {
+    const std::string* topic = topic_names_(successor.partition.topic_id);
+    if (!is_running() || !topic || !image_)
+      return done(fail(ErrorCode::kReplicaNotAvailable, "the metadata of remote segments is not loaded yet"));
+    if (image_->topic(kRemoteLogMetadataTopic) || (successor.asks_store && expects_catalog(*image_, *topic)))
+      return started_->uploads.start(*topic, successor, std::move(done));
+    done(std::optional<UploadedLog>());
   }));
 }
 

@@ -54,7 +54,7 @@ class RemoteReader final : public ports::RemoteLogs {
   void read(io::Lane& from, ports::RemoteRead request, ReadDone done, io::Task retry) override;
   void search(io::Lane& from, Search query, SearchDone done) override;
   void scrub(io::Lane& from, ScrubStep step, ScrubDone done) override;
-  void find_uploaded_log(io::Lane& from, const TopicPartition& partition, UploadedLogDone done) override;
+  void find_uploaded_log(io::Lane& from, const Successor& successor, UploadedLogDone done) override;
   bool has_restart_state(const TopicPartition& partition, LeaderEpoch epoch, Offset offset) const override;
   // With kNoLeaderEpoch it fails: with OFFSET_OUT_OF_RANGE if the store shows that the catalog has lost nothing up to `offset`.
   void restart_state(io::Lane& from, const TopicPartition& partition, LeaderEpoch epoch, Offset offset,
@@ -98,7 +98,7 @@ class RemoteReader final : public ports::RemoteLogs {
   std::map<uint64_t, std::unique_ptr<Searching>> searches_;
   uint64_t last_search_ = 0;
   bool closed_ = false;
-  bool lacks_catalog_ = false;  // the cluster has never tiered a topic
+  std::shared_ptr<const ClusterImage> image_;
 
   // Copies of the catalog's tables for other lanes.
   mutable std::mutex tables_mutex_;
