@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "metadata/topic_names.h"
-#include "tiered/object_layout.h"
+#include "tiered/restore/driver/segment_probe.h"
 
 namespace moldau::tiered {
 
@@ -183,7 +183,7 @@ void CatalogTables::find_missing(size_t shard) {
   if (!load.missing.empty())
     parts_.runtime.logger().limited(
         io::Level::kWarn, "tiered",
-        fmt::format("{}-{} has lost the records of {} segments. Writing back those that the store still has",
+        fmt::format("{}-{} has lost the records of {} segments. Writing back those that were not deleted",
                     kRemoteLogMetadataTopic, shard, load.missing.size()));
   write_back_missing(shard);
 }
@@ -195,20 +195,20 @@ void CatalogTables::write_back_missing(size_t shard) {
   load.calls.clear();
   for (; load.waiting < kAtOnce && !load.missing.empty(); ++load.waiting, load.missing.pop_back()) {
     const auto& next = load.missing.back();
-    const std::string key =
-        object_key(parts_.options.key_prefix, next.first, next.second, ObjectKind::kManifest);
-    load.calls.push_back(store_.get({.key = key, .length = 1}, [this, shard, next](const auto& manifest) {
-      if (!manifest && manifest.error().cause != ports::StoreError::Cause::kNotFound)
-        return on_written_back(shard, fail(ErrorCode::kKafkaStorageError, manifest.error().message));
-      write_back(shard, next.first, next.second, manifest.has_value());
-    }));
+    const auto on_probed = [this, shard, next](const ports::StoreResult<Presence>& presence) {
+      if (!presence)
+        return on_written_back(shard, fail(ErrorCode::kKafkaStorageError, presence.error().message));
+      write_back(shard, next.first, next.second, *presence == Presence::kGone);
+    };
+    load.calls.push_back(
+        probe_segment(store_, parts_.options.key_prefix, next.first, next.second, on_probed));
   }
 }
 
 void CatalogTables::write_back(size_t shard, const NamedPartition& partition, const RemoteSegment& segment,
-                               bool has_manifest) {
+                               bool is_gone) {
   // This broker's knowledge may be old: the segment may have been deleted since.
-  if (segment.state == SegmentState::kCopyFinished && !has_manifest) return on_written_back(shard, {});
+  if (segment.state == SegmentState::kCopyFinished && is_gone) return on_written_back(shard, {});
   requests_.submit({.where = shard,
                     .records = records_for(partition, {segment}, true),
                     .done = loads_[shard].lifetime.guard(

@@ -1,7 +1,7 @@
 // CatalogTables: the segment tables, from the records that the reader delivers.
 //
 // If a shard loses records that this broker has read (an unclean election, a wiped disk, a deleted topic), the shard is read again. The
-// segments that it lacks then are written back, provided that the store confirms their state. Only then is the shard loaded again.
+// segments that it lacks then are written back, unless the store shows that they are gone. Only then is the shard loaded again.
 #pragma once
 #include "ports/object_store.h"
 #include "tiered/catalog/catalog_requests.h"
@@ -47,8 +47,7 @@ class CatalogTables {
   void load(size_t shard);
   void find_missing(size_t shard);
   void write_back_missing(size_t shard);
-  void write_back(size_t shard, const NamedPartition& partition, const RemoteSegment& segment,
-                  bool has_manifest);
+  void write_back(size_t shard, const NamedPartition& partition, const RemoteSegment& segment, bool is_gone);
   void on_written_back(size_t shard, const Status& status);
   void finish_load(size_t shard);
   std::vector<std::string> records_for(const NamedPartition& partition, std::vector<RemoteSegment> segments,
