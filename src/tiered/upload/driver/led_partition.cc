@@ -8,7 +8,9 @@
 
 #include "base/backoff.h"
 #include "base/simulation_hooks.h"
+#include "config/tier/skipped_offsets.h"
 #include "tiered/restore/driver/note_writer.h"
+#include "tiered/restore/driver/segment_probe.h"
 #include "tiered/upload/upload_planner.h"
 
 namespace moldau::tiered {
@@ -19,6 +21,33 @@ bool is_lasting_refusal(const ports::StoreError& error) {
   using Cause = ports::StoreError::Cause;
   return error.cause == Cause::kNoSpace || error.cause == Cause::kPermission ||
          error.cause == Cause::kRejected;
+}
+
+// The newest segment with records that the leader's disk lacks, or null.
+const RemoteSegment* last_remote_only(const SegmentTable& table, Offset local_start) {
+  const RemoteSegment* found = nullptr;
+  table.for_each_finished(Offset(0), [&](const RemoteSegment& segment) {
+    if (segment.start_offset < local_start) found = &segment;
+    return true;
+  });
+  return found;
+}
+
+bool skips_range(const ClusterImage& image, const std::string& topic,
+                 const config::SkippedOffsets::Range& range) {
+  const std::string* list = image.config(ConfigType::kTopic, topic, config::kRemoteSkippedOffsets);
+  return list && config::SkippedOffsets::parse(*list).value_or(config::SkippedOffsets()).covers(range);
+}
+
+Status recognize_store(const ports::StoreResult<Presence>& presence, config::SkippedOffsets::Range range) {
+  if (!presence) return fail(ErrorCode::kKafkaStorageError, presence.error().message);
+  if (*presence != Presence::kUnknown) return {};
+  range.first = 0;
+  return fail(
+      ErrorCode::kKafkaStorageError,
+      fmt::format("the store has no object of this partition. Correct this broker's store and key prefix. "
+                  "If the objects are lost for good, add {} to the topic's {}",
+                  range.text(), config::kRemoteSkippedOffsets));
 }
 
 }  // namespace
@@ -109,9 +138,31 @@ void LedPartition::review(const LeaderSample& sample, const SegmentTable& table)
     at_disabling_.reset();
   else if (!at_disabling_)
     at_disabling_ = table;
-  review_upload(sample);
-  review_note(view, table);
+  if (!trusts_store_) review_store(view, table);
+  if (trusts_store_) {
+    review_upload(sample);
+    review_note(view, table);  // deletions wait for it
+  }
   review_retention(view, table, sample.expiry_ms);
+}
+
+void LedPartition::review_store(const LeaderView& view, const SegmentTable& table) {
+  if (recognizing_.running) return;
+  const RemoteSegment* segment = view.policy.tiered ? last_remote_only(table, view.local_start) : nullptr;
+  const int64_t last = segment ? segment->end_offset.value : -1;
+  const config::SkippedOffsets::Range range{log_.name().id.partition.value, last, last};
+  trusts_store_ = !segment || skips_range(*context_.image, log_.name().topic, range);
+  if (trusts_store_) return recognizing_.error.clear();
+  if (!try_begin(recognizing_)) return;
+  const auto done = [this, range](const ports::StoreResult<Presence>& presence) {
+    probe_slot_.reset();
+    const Status recognized = recognize_store(presence, range);
+    trusts_store_ = recognized.has_value();
+    conclude(recognizing_, "find the earlier uploads", recognized);
+  };
+  probe_slot_ = context_.note_slots.take([this, wanted = *segment, done] {
+    probe_call_ = probe_segment(context_.store, context_.options.key_prefix, log_.name(), wanted, done);
+  });
 }
 
 void LedPartition::cancel_upload() {
@@ -213,7 +264,7 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
 
   if (plan.log_start <= view.log_start)
     advancing_.error.clear();
-  else if (try_begin(advancing_))
+  else if ((trusts_store_ || !plan.skips_missing) && try_begin(advancing_))
     plan.skips_missing ? skip_gap(table, view, plan.log_start)
                        : raise_log_start(plan.log_start, "retention.ms or retention.bytes is exceeded");
 
@@ -261,7 +312,7 @@ ports::TierPartitionStatus LedPartition::status_of(const LeaderSample& sample) c
                                     .local_start = view.local_start.value,
                                     .log_end = view.log_end.value,
                                     .local_bytes = sample.local_bytes};
-  for (const Activity* activity : {&loading_, &uploading_, &advancing_, &deleting_, &noting_})
+  for (const Activity* activity : {&loading_, &recognizing_, &uploading_, &advancing_, &deleting_, &noting_})
     if (status.error.empty()) status.error = activity->error;
   const std::optional<SegmentTable> table = context_.catalog.table(log_.name().id);
   if (!table || !caught_up_) return status;

@@ -1,8 +1,9 @@
 // LedPartition: the uploads, the remote retention and the leader note of one partition, during one leader epoch of this broker.
 // Each event or deadline causes a review, which samples the log and starts what is due. Owner: the tier lane.
 //
-// Invariant
+// Invariants
 //   CatalogFirst  nothing is planned before the catalog has the records of all earlier leaders
+//   OwnStore      no upload or note goes to a store that lacks every trace of the records that are only remote
 #pragma once
 #include "tiered/restore/leader_note.h"
 #include "tiered/upload/driver/gap_check.h"
@@ -36,6 +37,7 @@ class LedPartition {
   void wake_at(WallMs wall_ms);
 
   void review(const LeaderSample& sample, const SegmentTable& table);
+  void review_store(const LeaderView& view, const SegmentTable& table);
   void review_upload(const LeaderSample& sample);
   void end_trials();
   void on_uploaded(const Status& status);
@@ -47,8 +49,9 @@ class LedPartition {
 
   UploadContext& context_;
   const LeaderLog log_;
-  Activity loading_, uploading_, noting_, advancing_, deleting_;
+  Activity loading_, recognizing_, uploading_, noting_, advancing_, deleting_;
   bool caught_up_ = false;
+  bool trusts_store_ = false;
   bool sampling_ = false;
   bool woken_ = false;  // while sampling
   int polls_ = 0;       // reviews in a row that found the log or the replicas not ready
@@ -65,8 +68,8 @@ class LedPartition {
   std::optional<SegmentTable> at_disabling_;  // set while the remote data is to be deleted
   std::unique_ptr<SegmentUpload> upload_;
   std::unique_ptr<GapCheck> gap_check_;
-  TransferSlots::Ticket note_slot_;
-  ports::ObjectStore::Call note_call_;
+  TransferSlots::Ticket note_slot_, probe_slot_;
+  ports::ObjectStore::Call note_call_, probe_call_;
   std::optional<Instant> deadline_;
   io::Timer timer_;
   io::Lifetime lifetime_;
