@@ -8,8 +8,29 @@
 
 #include "record/control_record.h"
 #include "replication/replica/mirror_rules.h"
+#include "replication/replica/partition_appender.h"
 
 namespace moldau {
+namespace {
+
+void report_lost_marker(const PartitionLog& owner, ProducerId producer, const ProducerEntry& entry) {
+  owner.host().logger.warn(
+      "tiered", fmt::format("{}: aborting the transaction of producer {} from offset {}: its marker is lost",
+                            owner.name(), producer.value, entry.transaction_start.value));
+}
+
+// A producer that has written since the election may have a live transaction, whose marker will end both.
+bool has_lost_marker(const PartitionLog& owner, const ProducerEntry& entry) {
+  if (!entry.in_transaction()) return false;
+  const Offset first = std::max(entry.transaction_start, owner.log().log_start());
+  const Offset uploaded = owner.uploaded_end(first).value_or(first);
+  if (uploaded <= first) return false;
+  const LeaderEpochs& epochs = owner.log().leader_epochs();
+  return !entry.last_batch() ||
+         epochs.epoch_for_offset(entry.last_batch()->last_offset) <= epochs.epoch_for_offset(uploaded - 1);
+}
+
+}  // namespace
 
 bool RemoteContinuation::is_blank() const {
   const Log& log = owner_.log();
@@ -67,10 +88,7 @@ void RemoteContinuation::abort_decided(LeaderEpoch epoch, OffsetAndEpoch last) {
   std::string markers;
   Offset end = log.log_end();
   for (const auto& [producer, entry] : decided) {
-    owner_.host().logger.warn(
-        "tiered",
-        fmt::format("{}: aborting the transaction of producer {} from offset {}: its marker is lost",
-                    owner_.name(), producer.value, entry.transaction_start.value));
+    report_lost_marker(owner_, producer, entry);
     markers +=
         build_end_transaction({end, epoch, owner_.host().stamp_ms(), producer, entry.epoch},
                               {.commit = false, .coordinator_epoch = std::max(entry.coordinator_epoch, 0)});
@@ -83,6 +101,24 @@ void RemoteContinuation::abort_decided(LeaderEpoch epoch, OffsetAndEpoch last) {
       lifetime_.guard([this, epoch](const PartitionFollower::Followed& result) {
         finish(epoch, result.error == ErrorCode::kNone);
       }));
+}
+
+bool RemoteContinuation::abort_remaining(PartitionAppender& appender) {
+  const Log& log = owner_.log();
+  const Offset stable = std::max(log.last_stable_offset(role_.high_watermark()), log.log_start());
+  if (owner_.uploaded_end(stable) <= stable || is_unsealed_copy(owner_)) return true;
+  if (log.damage().doubt()) return false;
+  std::map<ProducerId, ProducerEntry> decided;
+  for (const auto& [producer, entry] : log.producers().entries())
+    if (has_lost_marker(owner_, entry)) decided.emplace(producer, entry);
+  for (const auto& [producer, entry] : decided) {
+    std::string marker = build_marker_batch(
+        {.producer = {producer, entry.epoch}, .coordinator_epoch = std::max(entry.coordinator_epoch, 0)},
+        owner_.host().stamp_ms());
+    if (!appender.append_own({reinterpret_cast<uint8_t*>(marker.data()), marker.size()})) return false;
+    report_lost_marker(owner_, producer, entry);
+  }
+  return true;
 }
 
 void RemoteContinuation::finish(LeaderEpoch epoch, bool succeeded) {

@@ -5,6 +5,8 @@
 
 namespace moldau {
 
+class PartitionAppender;
+
 class RemoteContinuation {
  public:
   RemoteContinuation(PartitionLog& owner, PartitionRole& role, PartitionFollower& follower)
@@ -14,6 +16,8 @@ class RemoteContinuation {
   bool is_needed(LeaderEpoch epoch, bool elected_uncleanly);
   // For a replica that follows nobody. `done` runs after the attempt, unless the partition retires or another attempt is running.
   void start(io::Task done);
+  // For a leader: aborts the uploaded transactions that start() could not, or an earlier leader did not. False: try again soon.
+  bool abort_remaining(PartitionAppender& appender);
 
  private:
   using Found = Result<std::optional<ports::RemoteLogs::UploadedLog>>;

@@ -95,7 +95,9 @@ void LeaderLog::sample(Offset uploaded_end, Done<LeaderSample> done) const {
     // The log may have raised its start by itself. Deletions would then wait for the periodic checkpoint.
     if (partition.checkpoint().log_start() < partition.log().log_start())
       partition.checkpoint().write_log_start([] {});
+    const bool aborted = partition.continuation().abort_remaining(partition.appender());
     LeaderSample sample = sample_leader(partition, uploaded_end);
+    sample.owes_markers = !aborted;
     if (is_short_of_space(*owner.host(), partition.log()) ||
         partition.tier().is_upload_requested(sample.view.pending_start))
       sample.view.policy.copy_lag_ms = 0;

@@ -12,7 +12,8 @@ struct LeaderSample {
   int64_t local_bytes = 0;
   int64_t lag_bytes = 0;  // of the pending closed segments
   int64_t lag_segments = 0;
-  WallMs expiry_ms = 0;  // the time by which its records expire
+  WallMs expiry_ms = 0;       // the time by which its records expire
+  bool owes_markers = false;  // the next sample tries again to abort transactions whose markers are lost
 };
 
 class LeaderLog {

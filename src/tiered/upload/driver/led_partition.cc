@@ -130,6 +130,7 @@ void LedPartition::on_table(const SegmentTable& before, const SegmentTable& now)
 void LedPartition::review(const LeaderSample& sample, const SegmentTable& table) {
   ASSERT(caught_up_, "CatalogFirst");
   const LeaderView& view = sample.view;
+  if (sample.owes_markers) wake_within(context_.options.max_retry_backoff);
   local_start_ = view.local_start;
   uploaded_end_ =
       std::min(table.stored_until(view.epochs, std::max(uploaded_end_, local_start_)), view.log_end);
