@@ -39,11 +39,13 @@ struct NoteRemoval {
 
   ports::StoreStatus outcome() const {
     if (!later.ends_with(".json")) return {};
-    return std::unexpected(
-        ports::StoreError{ports::StoreError::Cause::kRejected,
-                          "the store has the note of a later leader, " + later +
-                              ". If the topic was restored into another cluster, stop that cluster without "
-                              "deleting the topic, and delete the note and that cluster's uploads"});
+    return std::unexpected(ports::StoreError{
+        ports::StoreError::Cause::kRejected,
+        "the store has the note of a later leader, " + later +
+            ". If this cluster was set back to an earlier state, only the store has the later records: stop "
+            "the cluster, do not start it again, and restore the topic into a new one. If instead the topic "
+            "was restored into another cluster, stop that cluster without deleting the topic, and move the "
+            "note and that cluster's uploads out of the store"});
   }
 
   void finish(const ports::StoreStatus& status) { std::exchange(done, nullptr)(status); }
