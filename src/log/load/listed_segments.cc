@@ -140,6 +140,8 @@ void ListedSegments::count_absent(const ManifestMark& mark) {
     if (base && *base >= mark.first_segment && *base <= mark.last_segment) present.insert(*base);
   }
   absent_ = mark.segments - std::ssize(present);
+  is_overlaid_ = std::ranges::any_of(
+      names_, [&](const std::string& name) { return parse_manifest_mark_name(name).value_or(mark) != mark; });
 }
 
 io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark, Offset known_end) {
@@ -150,8 +152,7 @@ io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark, Offset kno
   if (restores_end) TRY(add_empty_file(mark.last_segment));
   if (segments.empty()) return {};
   TRY(restore_head(mark.first_segment));
-  // A segment may be an old copy like the manifest. But only another replica can confirm the gaps of a compaction.
-  if (absent_ > 0 || !how_.only_copy) TRY(restore_gaps(mark));
+  if (absent_ > 0 || is_overlaid_) TRY(restore_gaps(mark));
   if (!restores_end || known_end <= mark.last_segment) return {};
   TRY(add_empty_file(known_end));
   record_lost(segments.floor(mark.last_segment), "the file is missing");

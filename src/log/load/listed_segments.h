@@ -50,7 +50,8 @@ class ListedSegments {
   const LogOpen& how_;
   std::set<std::string>& names_;
   const LogManifest& manifest_ = log_.manifest->content();
-  int64_t absent_ = 0;  // segments that the mark counts, and that have no file yet
+  bool is_overlaid_ = false;  // an old copy has brought its mark, and may have shortened a segment
+  int64_t absent_ = 0;        // segments that the mark counts, and that have no file yet
 };
 
 }  // namespace moldau
