@@ -51,6 +51,11 @@ BrokerId most_trusted_replica(const PartitionRegistration& p) {
   return kNoBroker;
 }
 
+// Only then does a difference prove a change: a recovery in between may have missed a topic.
+bool precedes(const ClusterImage& image, const ClusterImage& other) {
+  return is_older(image, other) && history_number(image.epoch()) == history_number(other.epoch());
+}
+
 class ImageRecovery {
  public:
   ImageRecovery(const ClusterImage& source, std::span<const NodeBackup> nodes,
@@ -113,9 +118,11 @@ class ImageRecovery {
   }
 
   // The count decides where a group or a transactional id is stored, and the last partitions may be on an absent disk.
-  int32_t least_partitions(const TopicImage& topic) const {
+  // If most would be missing, the topic was rather created with another count.
+  int32_t least_partitions(const TopicImage& topic, int32_t last_listed) const {
     const auto count = configured_.find(topic.name);
-    const bool applies = lacks_disks_ && !source_.topic(topic.id) && count != configured_.end();
+    const bool applies = lacks_disks_ && !source_.topic(topic.id) && count != configured_.end() &&
+                         last_listed >= count->second / 2;
     return applies ? static_cast<int32_t>(count->second) : static_cast<int32_t>(topic.partitions.size());
   }
 
@@ -201,13 +208,12 @@ class ImageRecovery {
 
   void add_topic(const Uuid& id, const ListedTopic& topic) {
     const auto knew_it_earlier = [&](const NodeBackup& node) {
-      return node.image.topic(id) && is_older(node.image, source_) &&
-             history_number(node.image.epoch()) == history_number(source_.epoch());
+      return node.image.topic(id) && precedes(node.image, source_);
     };
     if (std::ranges::any_of(nodes_, knew_it_earlier)) return;  // deleted while its broker was down
     if (const TopicImage* namesake = replay_.image().topic(topic.name)) {
       const ClusterImage& newest = std::ranges::max_element(nodes_, is_older, &NodeBackup::image)->image;
-      const bool is_later = is_older(source_, newest) && newest.topic(id);
+      const bool is_later = precedes(source_, newest) && newest.topic(id);
       const bool has_logs = listed_.contains(namesake->id);
       if (has_logs)
         notes_.push_back(fmt::format(
@@ -222,17 +228,18 @@ class ImageRecovery {
     configure(topic.name, "cleanup.policy", compacted ? "compact" : "delete");
     configure(topic.name, "retention.ms", "-1");
     configure(topic.name, "retention.bytes", "-1");
-    notes_.push_back(
-        fmt::format("topic {} is not in the metadata, and is rebuilt from its logs{}", topic.name,
-                    is_internal_topic(topic.name)
-                        ? ""
-                        : ". Its configuration is lost: it keeps all records until you configure it"));
+    notes_.push_back(fmt::format(
+        "topic {} is not in the metadata, and is rebuilt from its logs{}", topic.name,
+        is_internal_topic(topic.name) ? ""
+                                      : ". Its configuration is lost: it keeps all records until you "
+                                        "configure it. If you had deleted it, delete it again"));
   }
 
   void reset_topic(const TopicImage& topic) {
     auto& logs = listed_[topic.id].partitions;
     const auto known = static_cast<int32_t>(topic.partitions.size());
-    const int32_t last = std::max(least_partitions(topic) - 1, logs.empty() ? 0 : logs.rbegin()->first.value);
+    const int32_t last_listed = logs.empty() ? 0 : logs.rbegin()->first.value;
+    const int32_t last = std::max(least_partitions(topic, last_listed) - 1, last_listed);
     if (last >= known && last > kMaxListedPartition) {
       status_ =
           invalid_config(fmt::format("the log {}-{} has an implausible partition number. Move its directory "

@@ -120,13 +120,16 @@ TEST_F(RecoveredImageTest, AddsPartitionsWithoutGaps) {
 }
 
 TEST_F(RecoveredImageTest, ARebuiltTopicGetsItsConfiguredSizeOnlyIfLogsMayBeAbsent) {
-  has_log(1, 0, 1, kOther);
+  has_log(1, 0, 1, kOther, 1);
   const auto rebuilt = [&] {
     return *recover_image(replay_.image(), nodes_, 1, {{"orders", 3}})->image.topic(kOther);
   };
-  EXPECT_EQ(rebuilt().partitions.size(), 1U);
+  EXPECT_EQ(rebuilt().partitions.size(), 2U);
   nodes_.resize(1);
   EXPECT_EQ(rebuilt().partition(PartitionId(2))->replicas, ReplicaList{1});
+  EXPECT_EQ(
+      recover_image(replay_.image(), nodes_, 1, {{"orders", 50}})->image.topic(kOther)->partitions.size(),
+      2U);
 }
 
 TEST_F(RecoveredImageTest, ARecreatedTopicReplacesANamesakeThatIsGone) {
@@ -141,6 +144,9 @@ TEST_F(RecoveredImageTest, ARecreatedTopicReplacesANamesakeThatIsGone) {
   write(protocol::TopicRecord{.name = "orders", .topic_id = kOther});
   nodes_[0].image = replay_.image();
   EXPECT_EQ(recover_image(backup, nodes_, 1)->image.topic("orders")->id, kOther);
+  replay_.advance({Offset(1000), LeaderEpoch(300'000)});
+  nodes_[0].image = replay_.image();
+  EXPECT_EQ(recover_image(backup, nodes_, 1)->image.topic("orders")->id, kOrders) << "after another recovery";
 }
 
 TEST_F(RecoveredImageTest, ATopicDeletedWhileItsBrokerWasDownStaysDeleted) {
