@@ -154,7 +154,7 @@ void take_partition(const Report::Partition& report, std::string_view topic, Top
   if (mark.is_ending() && report.stop_offset >= 0 && report.seal_offset >= report.stop_offset)
     set(PartitionKey::kSeal,
         Seal{Offset(report.stop_offset), Offset(report.seal_offset), LeaderEpoch(report.seal_epoch)}.text());
-  if (!report.failure.empty() && mark.failure(index).empty())
+  if (report.failure == mirror::kLostStop || (!report.failure.empty() && mark.failure(index).empty()))
     set(PartitionKey::kFailure, std::string(report.failure.substr(0, kLongestFailure)));
   if (report.synced_ms >= 0)
     set(PartitionKey::kSynced, fmt::format("{},{}", report.synced_ms, report.delete_retention_ms));

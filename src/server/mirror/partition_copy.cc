@@ -49,7 +49,8 @@ PartitionMirror* PartitionCopy::led() {
 }
 
 void PartitionCopy::fail_with(const std::string& cause) {
-  if (!wants_records()) return;
+  // Only a lost stop says that the log may have local records, so nothing may hide it.
+  if (cause == kLostStop ? progress_.failure == cause : !wants_records()) return;
   lane_.host()->logger.limited(
       io::Level::kError, "mirror",
       fmt::format("{} of mirror {} has failed: {}", identity_.text(), mark_->mirror, cause));

@@ -11,12 +11,14 @@ from harness.topics import create_on
 from harness.waiting import wait_until
 
 
-def backed_up(context):
+def backed_up(context, paused=False):
     source = node(context, "source")
     create_on(source, "t", [1])
     write(source, "t", b"theirs")
     mirror = Mirror(context, source).create()
     mirror.partition("t", high_watermark=1)
+    if paused:
+        mirror.run("pause")
     moldau(mirror.target, "metadata", "backup", context.folder / "backup")
     return source, mirror
 
@@ -64,3 +66,11 @@ def test_the_transactions_of_a_topic_that_the_backup_lacks_can_be_aborted(contex
     wait_until(lambda: moldau(mirror.target, *abort, check=False).returncode == 0, 30, "the abort")
     write(mirror.target, "new", b"ours")
     assert receive(mirror.target, "new", "-X", "isolation.level=read_committed") == ["2 ours"]
+
+
+def test_a_lost_stop_shows_in_a_paused_mirror(context):
+    _, mirror = backed_up(context, paused=True)
+    mirror.run("stop", "--yes")
+    write(mirror.target, "t", b"ours")
+    restore(context, mirror.target)
+    mirror.partition("t", "the metadata has lost that")
