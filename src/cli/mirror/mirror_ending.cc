@@ -213,8 +213,11 @@ class Promotion {
 // In a topic that an earlier command has stopped, groups may have read local records. Only an offset beyond the end is wrong.
 void drop_local_progress(Session& session, const MirrorStatus& status, ClusterFacts& facts) {
   std::vector<OffsetQuery> queries;
+  const auto has_lost_stop = [](const auto& partition) { return partition.failure == mirror::kLostStop; };
   for (const auto& [name, range] : facts.ranges)
-    if (has_stopped(status.topics.at(name.topic))) queries.push_back({name.topic, name.partition, kLatest});
+    if (const auto& topic = status.topics.at(name.topic);
+        has_stopped(topic) || std::ranges::any_of(topic.partitions, has_lost_stop))
+      queries.push_back({name.topic, name.partition, kLatest});
   if (queries.empty() || facts.groups.empty()) return;
   std::set<BrokerId> unresponsive;
   const auto found = find_offsets_quickly(session.cluster, queries, unresponsive);

@@ -1,7 +1,7 @@
 """docs/operate/mirror.md: mirrors after a restore of the metadata."""
 import shutil
 
-from compat.mirror.mirroring import Mirror, node, write
+from compat.mirror.mirroring import Mirror, commit, committed, node, write
 from harness.broker import MOLDAU
 from harness.cases import Context
 from harness.commands import moldau, receive
@@ -34,12 +34,14 @@ def test_a_promoted_topic_is_neither_continued_nor_copied_again(context):
     source, mirror = backed_up(context)
     mirror.run("promote")
     write(mirror.target, "t", b"ours")
+    commit(mirror.target, "g", "t", 3)
     write(source, "t", b"late", b"later", b"latest")
     restore(context, mirror.target)
     mirror.partition("t", "the metadata has lost that")
     assert "written here" in mirror.run("recover", "t", "--recopy", "--yes", code=1)
     assert mirror.run("stop", "--yes")[0]["stop_offset"] == 1
     assert receive(mirror.target, "t") == ["0 theirs", "2 ours"]
+    assert committed(mirror.target, "g")["t", 0][0] == 3
 
 
 def test_a_copy_has_no_cleanup_while_the_source_has_paused_its_own(context: Context) -> None:
