@@ -65,6 +65,7 @@ class AssignmentContinuity {
     return response.own_end.epoch == response.epoch ||
            response.first_batch == OffsetAndEpoch{from, response.epoch};
   }
+  bool is_being_added() const { return last_.adding && !last_.member; }
   bool in_doubt() const { return in_doubt_; }
   bool has_unchecked_tail() const { return has_unchecked_tail_; }
   bool take_unchecked_tail() { return std::exchange(has_unchecked_tail_, false); }

@@ -162,11 +162,28 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return reject(fetched.offset, "the first batch has a later leader epoch than the leader",
                   std::move(done));
   follow_offsets(fetched);
+  if (completes_copy(fetched)) return flush_copy(fetched.epoch, std::move(done));
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
   owner_.sync([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
     if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    done(followed());
+  });
+}
+
+// The next fetch may end a reassignment, which deletes a copy that has long been durable.
+bool PartitionFollower::completes_copy(const Fetched& fetched) const {
+  return role_.compaction().continuity().is_being_added() && flushed_copy_in_ != fetched.epoch &&
+         log().log_end() >= fetched.high_watermark && log().synced_end() < fetched.high_watermark;
+}
+
+// Only once in a leader epoch, so that a slow disk still catches up.
+void PartitionFollower::flush_copy(LeaderEpoch epoch, Done done) {
+  owner_.flush([this, epoch, done = std::move(done)](const Status& flushed) mutable {
+    if (!flushed) return done({.error = flushed.error().code});
+    if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    flushed_copy_in_ = epoch;
     done(followed());
   });
 }

@@ -54,6 +54,8 @@ class PartitionFollower {
  private:
   Log& log() const { return owner_.log(); }
   Followed followed() const;
+  bool completes_copy(const Fetched& fetched) const;
+  void flush_copy(LeaderEpoch epoch, Done done);
   void follow_offsets(const Fetched& fetched);
   void advance_log_start(Offset start);
   Followed refuse_for_space(const Fetched& fetched);
@@ -76,6 +78,7 @@ class PartitionFollower {
   io::Task when_flushed_;                          // of durable_position: outlasts flushes that fail
   std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
   Instant next_check_{};  // before it, the leader gets no further request to check its log
+  LeaderEpoch flushed_copy_in_ = kNoLeaderEpoch;
   LeaderEpoch reported_epoch_ = kNoLeaderEpoch;  // its leader has been told of a conflict
   OffsetAndEpoch leaders_high_watermark_{};
   bool syncing_for_log_start_ = false;
