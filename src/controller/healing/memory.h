@@ -19,6 +19,10 @@ struct Memory {
     BrokerId leader = kNoBroker;
     Instant since{};
   };
+  struct Rest {
+    int64_t settle_times = 1;
+    Instant until{};
+  };
 
   // A registration changed; null: there is none.
   void note_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after,
@@ -32,7 +36,8 @@ struct Memory {
   std::map<int32_t, Instant> relieved_at;        // when a move last freed space on a broker
   std::map<TopicPartition, Instant> held_since;  // a user or a full disk has ended the partition's move
   std::map<NewReplica, Progress> progress;
-  std::map<NewReplica, Instant> stuck_at;  // its move was cancelled, because it did not grow
+  std::map<NewReplica, Instant> stuck_at;     // its move was cancelled, because it did not grow
+  std::map<TopicPartition, Rest> size_rests;  // it was moved for its size
   bool too_many_down = false;
   std::optional<Instant> recovered_at;  // when too_many_down ended
 };

@@ -551,6 +551,19 @@ TEST_F(HealingTest, EvensOutSizesOnlyIfAskedAndThenRests) {
   EXPECT_EQ(healer_->disk_of(BrokerId(1)).replica_bytes, 30);
 }
 
+TEST_F(HealingTest, APartitionThatMakesEachBrokerTheFullestMovesEverMoreSeldom) {
+  begin_with(c_, 2, {{1}});
+  healer_->disk_of = [all = disks_with(c_, {10})](BrokerId id) {
+    Disk disk = all(id);
+    disk.replica_bytes *= 4;
+    return disk;
+  };
+  configure(c_, "balance.min.bytes", "1");
+  configure(c_, "balance.enable", "true");
+  for (int round = 0; round < 60; ++round) wait(5min);
+  EXPECT_EQ(healer_->completed, 4);
+}
+
 TEST_F(HealingTest, ABrokerThatGaveUpBytesIsNotFilledByCountAgain) {
   begin_with(c_, 2, Assignments(6, {1}));
   healer_->disk_of = [all = disks_with(c_, {2, 2, 2, 2, 2, 2})](BrokerId id) {

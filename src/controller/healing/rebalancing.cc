@@ -273,6 +273,8 @@ void even_out_sizes(Pass& pass) {
   std::vector<TopicPartition> sample;
   std::vector<LoadedPartition> partitions;
   for_each_movable(pass, [&](const TopicPartition& which, const PartitionRegistration& p) {
+    const auto rest = pass.memory.size_rests.find(which);
+    if (rest != pass.memory.size_rests.end() && !pass.deadlines.has_passed(rest->second.until)) return;
     const double bytes = pass.survey.size_of(which);
     if (bytes <= 0 || p.isr.size() < p.replicas.size() || !is_ready(pass, which)) return;
     sample.push_back(which);

@@ -5,6 +5,14 @@
 namespace moldau::healing {
 namespace {
 
+// A new copy can be larger than the old one until it is compacted, so the same partition could move back and forth for ever.
+void rest_longer(Pass& pass, const TopicPartition& which) {
+  constexpr int64_t kGrowth = 4, kMaxSettleTimes = 1024;
+  Memory::Rest& rest = pass.memory.size_rests[which];
+  rest.settle_times = std::min(rest.settle_times * kGrowth, kMaxSettleTimes);
+  rest.until = pass.deadlines.now() + (rest.settle_times * pass.settings.settle_time());
+}
+
 void note_end(Pass& pass, const TopicPartition& which, const Move& move, const PartitionRegistration& p) {
   if (p.is_reassigning() || p.replicas != ReplicaList(move.target)) {
     ++pass.plan.response.status.cancelled;
@@ -13,6 +21,7 @@ void note_end(Pass& pass, const TopicPartition& which, const Move& move, const P
   }
   ++pass.plan.response.status.completed;
   pass.log(which, "completed a move: " + move.describe());
+  if (move.reason == Reason::kUnevenSize) rest_longer(pass, which);
   for (const int32_t id : move.original) {
     if (p.replicas.contains(BrokerId(id))) continue;
     pass.memory.relieved_at[id] = pass.deadlines.now();
@@ -74,6 +83,8 @@ void review_moves(Pass& pass) {
     return move == pass.journal.moves.end() ||
            std::ranges::count(move->second.target, entry.first.second.value) == 0;
   });
+  std::erase_if(pass.memory.size_rests,
+                [&](const auto& entry) { return !pass.view.image.partition(entry.first); });
   std::erase_if(pass.memory.relieved_at, [&](const auto& entry) {
     return pass.deadlines.has_passed(entry.second + pass.settings.settle_time());
   });
