@@ -98,10 +98,7 @@ bool UncleanRecovery::may_be_on_missing_disks() const {
   const auto lacks_disk = [&](const Replica& r) {
     return lacks_log(r) && partition_.directory_of(r.id) != kLostDirectory;
   };
-  if (std::ranges::none_of(replicas_, [&](const Replica& r) { return r.member && lacks_disk(r); }))
-    return false;
-  // The ELR would name another complete replica. Without it, only the min ISR suggests that there is one.
-  return view_.image.feature_level(kEligibleLeaderReplicasFeature) > 0 ||
+  return std::ranges::any_of(replicas_, [&](const Replica& r) { return r.member && lacks_disk(r); }) &&
          std::ranges::count_if(replicas_, lacks_disk) >=
              effective_min_isr(view_.image, topic_, view_.options);
 }

@@ -212,8 +212,8 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
       taken.log_end->uncommitted =
           defence.uncommitted_before(role.term.epoch, partition->high_watermark(), log.log_end());
       taken.log_end->unconfirmed = !partition->role().is_current();
-      taken.log_end->missing =
-          role.recreated && log.log_end() == Offset(0);  // its disk may still have the records
+      // Until the new log has been in sync, the former disk may have more.
+      taken.log_end->missing = role.recreated && (log.log_end() == Offset(0) || !role.member);
     }
   }
   p_.lane.run([this, hold = std::move(hold), id, role = std::move(role), taken = std::move(taken)]() mutable {

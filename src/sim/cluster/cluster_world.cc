@@ -322,17 +322,14 @@ std::vector<PartitionName> ClusterWorld::awaiting_operator() {
       if (!is_online) return was_deleted || directory != kLostDirectory;
       // The topic may have been created while the broker was down, and assigned to the disk that it had lost.
       const bool may_be_on_lost_disk = by_id(broker)->has_lost_disk && ledger.committed_end() == 0;
-      return may_be_on_lost_disk || (was_deleted && sight->second.log_end == 0);
+      const bool may_be_half_copied =
+          (by_id(broker)->has_lost_disk || was_deleted) && !p->is_member(BrokerId(broker)) &&
+          std::cmp_less_equal(p->isr.size() + p->elr.size(), std::max<int>(p->slack, 1));
+      return may_be_on_lost_disk || may_be_half_copied || (was_deleted && sight->second.log_end == 0);
     };
-    const bool lacks_last_disk = image.feature_level(kEligibleLeaderReplicasFeature) > 0 &&
-                                 std::cmp_less_equal(p->isr.size() + p->elr.size(), p->slack) &&
-                                 std::ranges::any_of(p->replicas.raw(), [&](int32_t broker) {
-                                   return p->is_member(BrokerId(broker)) && has_nothing(broker);
-                                 });
     // A conflict is false unless an election has lost records.
-    if (p->has_leader()
-            ? !p->in_conflict.empty() && ledger.has_lost_records()
-            : lacks_last_disk || std::ranges::count_if(p->replicas.raw(), has_nothing) >= plan_.min_isr)
+    if (p->has_leader() ? !p->in_conflict.empty() && ledger.has_lost_records()
+                        : std::ranges::count_if(p->replicas.raw(), has_nothing) >= plan_.min_isr)
       names.push_back({image.topic(id.topic_id)->name, id.partition.value});
   }
   return names;

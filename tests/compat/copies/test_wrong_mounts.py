@@ -5,7 +5,7 @@ import re
 import pytest
 
 from compat.copies.two_disks import directories, disk_of, expect_offline, with_two_disks
-from compat.copies.nodes import TWO_IN_SYNC, mount, new_cluster, unmount
+from compat.copies.nodes import SMALL_FETCHES, TWO_IN_SYNC, end_throttle, filled_topic, mount, new_cluster, throttle, unmount, wait_until_copying
 from compat.copies.records import PATIENCE_S, expect_served, served, try_write, write, write_many
 from harness.bodies_admin import BROKER
 from harness.client import Closed, call
@@ -145,19 +145,18 @@ def test_an_outdated_disk_leads_a_reassignment_only_on_request(context, records)
     expect_served(cluster, "orders", [*earlier, write(cluster.brokers[2], "orders", b"after the loss")])
 
 
-def test_a_higher_min_isr_does_not_end_the_wait_for_a_disk(context):
-    cluster = new_cluster(context, 2).start()
-    leader, lagging = cluster.brokers.values()
-    create(cluster, "orders", [1, 2])
-    acknowledged = write_many(leader, "orders")
-    lagging.stop()
-    acknowledged += write_many(leader, "orders")
-    alter_configs(leader.port, "orders", TWO_IN_SYNC)
-    leader.stop()
-    unmount(leader.data)
-    leader.start()
-    lagging.start()
+def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context):
+    cluster = new_cluster(context, 2, SMALL_FETCHES).start()
+    leader, follower = cluster.brokers.values()
+    acknowledged = filled_topic(cluster, "orders", [1, 2])
+    throttle(follower, "orders")
+    for broker in (follower, leader):
+        broker.stop()
+        unmount(broker.data)
+        broker.start()
+        wait_until_copying(follower, "orders", acknowledged)
     wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
+    end_throttle(follower, "orders")
     leader.stop()
     mount(leader.data)
     leader.start()
