@@ -416,12 +416,16 @@ io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
 Status LogRepair::restore_first_snapshot(Offset base, std::string_view snapshot) {
   if (!damage_.lacks_first_snapshot() || log_.segments.front().base != base) return {};
   TRY(prepare());
-  // In a restored topic, the sequences are another cluster's, and would make new batches pass for duplicates.
+  // In a restored topic, the sequences are another cluster's, and would make new batches pass for duplicates. Nothing shows
+  // where such a topic was restored, so only producers that may still retry keep theirs.
+  constexpr int64_t kLongerThanRetriesMs = 600'000;
   TRY_ASSIGN(const auto entries, parse_producer_snapshot(as_bytes(snapshot)));
   ProducerState open;
   for (SnapshotEntry entry : entries) {
-    entry.state.batch_count = 0;
-    if (entry.state.in_transaction()) open.restore(entry.id, entry.state, now_ms_);
+    const ProducerBatch* last = entry.state.last_batch();
+    const bool may_retry = last && last->timestamp > now_ms_ - kLongerThanRetriesMs;
+    if (!may_retry) entry.state.batch_count = 0;
+    if (may_retry || entry.state.in_transaction()) open.restore(entry.id, entry.state, now_ms_);
   }
   TRY(checked(log_.producers.write_snapshot(base, format_producer_snapshot(open))));
   damage_.set_lacks_first_snapshot(false);

@@ -248,7 +248,10 @@ TEST_F(TieredLogTest, AnExportRebuildsADamagedSnapshot) {
 
 TEST_F(TieredLogTest, ALostSnapshotDoesNotHideTheAbortOfRemoteRecords) {
   const LeaderEpoch epoch(70);
+  now += 3'600'000;
   ASSERT_TRUE(append({.producer_id = 4, .producer_epoch = 0, .sequence = 0, .transactional = true},
+                     {.leader_epoch = epoch}));
+  ASSERT_TRUE(append({.timestamp = now, .producer_id = 5, .producer_epoch = 0, .sequence = 0},
                      {.leader_epoch = epoch}));
   ASSERT_TRUE(log->roll(now));
   const Offset base = log->active_base();
@@ -269,7 +272,8 @@ TEST_F(TieredLogTest, ALostSnapshotDoesNotHideTheAbortOfRemoteRecords) {
   ASSERT_TRUE(detached([&](Log& repaired) { return restore_first_snapshot(repaired, base, intact, now); }));
   EXPECT_FALSE(log->damage().any());
   EXPECT_EQ(read_now(*log, aborts).value().aborted.at(0).first_offset, kTieredLogEnd);
-  EXPECT_EQ(log->producers().entries().size(), 1U) << "no sequences from the bucket";
+  EXPECT_FALSE(log->producers().find(ProducerId(7))) << "no old sequences from the bucket";
+  EXPECT_EQ(log->producers().entries().at(ProducerId(5)).last_sequence(), 0) << "it may still retry";
 }
 
 TEST_F(TieredLogTest, AnExportDoesNotGuessTheStateOfTheRemotePart) {
