@@ -88,6 +88,8 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
       waited < view_.options.session_timeout && (relies_on_claim() || !partition_.in_conflict.empty());
   const bool awaits_absent = waited < view_.options.unclean_recovery_timeout && lacks_witness();
   const bool awaits_members = waited < view_.options.unclean_recovery_timeout && lacks_spare_member();
+  // A longer log does not confirm a claim, even if its broker is stopping.
+  const bool doubts_claim = waited < view_.options.unclean_recovery_timeout && complete_->log().unconfirmed;
   const bool is_accused = partition_.is_clean_member(partition_.last_leader);
   for (const ComparedReplica& r : replicas_) {
     const bool accuses =
@@ -95,8 +97,8 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
     // A broker that starts reports its log, fetches, and so raises a conflict, before it is unfenced.
     const bool is_present = r.broker && view_.sessions.is_valid(r.id, r.broker->epoch, now);
     const bool is_arriving = is_present && partition_.in_conflict.contains(r.id);
-    const bool brings_more =
-        awaits_active && is_present && r.broker->fenced && r.report && candidate_->log().is_behind(r.log());
+    const bool brings_more = (doubts_claim || (awaits_active && is_present && r.broker->fenced)) &&
+                             r.report && candidate_->log().is_behind(r.log());
     if (r.report ? (r.support > candidate_->support || brings_more) && is_as_complete(r)
                  : accuses || awaits_absent || (awaits_members && r.member) ||
                        (awaits_active && (r.electable || is_arriving)))
