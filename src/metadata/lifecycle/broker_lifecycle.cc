@@ -14,6 +14,10 @@ constexpr Duration kMinHeartbeatInterval = std::chrono::milliseconds(10);  // th
 constexpr Duration kShutdownRetry =
     std::chrono::milliseconds(50);  // the first answer mostly needs only another round
 
+bool is_starting(BrokerState state) {
+  return state == BrokerState::kStarting || state == BrokerState::kRecovery;
+}
+
 }  // namespace
 
 std::string_view broker_state_name(BrokerState state) {
@@ -116,7 +120,7 @@ void BrokerLifecycle::on_heartbeat(Instant now, const protocol::BrokerHeartbeatR
 
 void BrokerLifecycle::on_failure(Instant now, ErrorCode error) {
   in_flight_ = again_ = false;
-  if (error == ErrorCode::kStaleBrokerEpoch && (state_ == BrokerState::kStarting || listed_epoch_ < epoch_))
+  if (error == ErrorCode::kStaleBrokerEpoch && (is_starting(state_) || listed_epoch_ < epoch_))
     registered_ = false;
   const Backoff backoff{kFirstRetry, std::max(options_.session_timeout, kFirstRetry), 0};
   if (error == ErrorCode::kDuplicateBrokerRegistration)
@@ -128,7 +132,7 @@ void BrokerLifecycle::on_failure(Instant now, ErrorCode error) {
 
 bool BrokerLifecycle::yields_to(const BrokerRegistration& later) const {
   if (!later.fenced || !std::ranges::is_permutation(later.log_dirs, options_.log_dirs)) return true;
-  return state_ != BrokerState::kStarting && epoch_ < later.epoch;
+  return !is_starting(state_) && epoch_ < later.epoch;
 }
 
 bool BrokerLifecycle::may_give_up() const {

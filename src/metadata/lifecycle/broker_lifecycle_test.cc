@@ -198,6 +198,8 @@ TEST_F(BrokerLifecycleTest, only_a_starting_broker_outlasts_a_late_registration_
     EXPECT_EQ(broker_.yields_to(late), !fenced);
   }
   broker_.on_heartbeat(now_, answer(true, true));
+  EXPECT_FALSE(broker_.yields_to(late));
+  broker_.on_heartbeat(now_, answer(true, false));
   EXPECT_TRUE(broker_.yields_to(late));
 }
 
