@@ -1,7 +1,8 @@
 """__remote_log_metadata: its creation, its protection and its recovery, and the sweep of deleted topics."""
 import shutil
 
-from compat.tiered.support import PATIENCE_S, TIERED, bucket, check_records, objects, tiered_cluster, wait_until_remote, write
+from compat.tiered.support import (CATALOG, PATIENCE_S, SNAPSHOT, TIERED, bucket, check_records, objects, tiered_cluster, wait_for_snapshot,
+                                   wait_until_remote, write)
 from harness import bodies
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.batches import batch
@@ -11,8 +12,6 @@ from harness.commands import moldau
 from harness.topics import append, create, create_on, delete_on, topic_metadata
 from harness.waiting import wait_until
 
-CATALOG = "__remote_log_metadata"
-SNAPSHOT = "remote-log-metadata.cache"
 INVALID_TOPIC, TOPIC_AUTHORIZATION_FAILED, INVALID_PARTITIONS, POLICY_VIOLATION = 17, 29, 37, 44
 
 
@@ -30,12 +29,6 @@ def upload_three_segments(node, topic="t"):
 
 def wait_until_swept(context, topic):
     wait_until(lambda: not objects(context, topic) and not objects(context, f"moldau.leaders/{topic}"), PATIENCE_S, f"the sweep of {topic}")
-
-
-def wait_for_snapshot(node, topic, segments):
-    """The snapshot names the topic once in its header, and once for each segment."""
-    path = node.data / SNAPSHOT
-    wait_until(lambda: path.exists() and path.read_bytes().count(topic.encode()) > segments, PATIENCE_S, "a snapshot")
 
 
 @case()

@@ -9,6 +9,8 @@ from harness.waiting import wait_until
 
 LATEST, EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING = -1, -2, -4, -5, -6
 OFFSET_OUT_OF_RANGE = 1
+CATALOG = "__remote_log_metadata"
+SNAPSHOT = "remote-log-metadata.cache"
 PATIENCE_S = 60
 PER_SEGMENT = 10  # records of write() in a segment of TIERED
 TIERED = {"remote.storage.enable": "true", "internal.segment.bytes": "1750", "local.retention.bytes": "1", "file.delete.delay.ms": "0"}
@@ -91,3 +93,9 @@ def check_records(leader, topic, start, end, partition=0):
                 at += 1
         return at == end
     wait_until(all_read, PATIENCE_S, lambda: f"offset {at} of {topic}-{partition}; error {error}")
+
+
+def wait_for_snapshot(node, topic, segments):
+    """The snapshot names the topic once in its header, and once for each segment."""
+    path = node.data / SNAPSHOT
+    wait_until(lambda: path.exists() and path.read_bytes().count(topic.encode()) > segments, PATIENCE_S, "a snapshot")

@@ -1,9 +1,8 @@
 """What a catalog, a log or a store lacks is unknown. It is not proof that the records never existed."""
 import shutil
 
-from compat.tiered.cases_catalog import CATALOG, wait_for_snapshot
-from compat.tiered.support import (EARLIEST, LATEST, PATIENCE_S, TIERED, bucket, check_records, listed, objects, tiered_cluster,
-                                   wait_until_remote, write)
+from compat.tiered.support import (CATALOG, EARLIEST, LATEST, PATIENCE_S, TIERED, bucket, check_records, listed, objects, tiered_cluster,
+                                   wait_for_snapshot, wait_until_remote, write)
 from compat.tiered.test_bucket_as_replica import note_with_end, replace_cluster, restore, upload_30_of_35
 from harness import rdkafka
 from harness.cluster import format_storage
