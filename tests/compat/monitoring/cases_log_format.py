@@ -43,6 +43,7 @@ def every_line_of_a_json_log_is_json(context):
 def a_suggested_command_names_the_configuration_of_the_node(context):
     broker = context.new_broker(folder="the node's folder").start()
     broker.stop()
+    (broker.data / "__cluster_metadata-0").rename(broker.folder / "lost")
     metadata = broker.folder / "metadata"
     refused = run([MOLDAU, "start", broker.folder / "server.properties", "--override", f"metadata.log.dir={metadata}",
                    "--override", "ssl.key.password=secret"], within=30)
