@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "io/lifetime.h"
 #include "tiered/manifest.h"
 #include "tiered/object_layout.h"
 #include "tiered/restore/leader_note.h"
