@@ -8,7 +8,7 @@ from compat.copies.two_disks import directories, disk_of, expect_offline, with_t
 from compat.copies.nodes import SMALL_FETCHES, TWO_IN_SYNC, end_throttle, filled_topic, mount, new_cluster, throttle, unmount, wait_until_copying
 from compat.copies.records import PATIENCE_S, expect_served, served, try_write, write, write_many
 from harness.bodies_admin import BROKER
-from harness.client import Closed, call
+from harness.client import Closed
 from harness.commands import moldau
 from harness.topics import alter_configs, create, create_on
 from harness.waiting import wait_until
