@@ -6,7 +6,7 @@ namespace moldau::sim {
 
 void ClusterInvariants::look_at_image(int id, SimNode& node, const server::NodeInside& inside) {
   if (!inside.follower || !images_.look(id, node.runtime().incarnation(), *inside.follower)) return;
-  quorum_.committed(images_.newest_offset() + int64_t{1});
+  quorum_.committed(images_.newest()->end());
   follow_image();
 }
 

@@ -69,11 +69,12 @@ void QuorumLedger::look(int node, uint64_t incarnation, const RaftDriver& raft, 
                                         node, quorum.epoch().value));
     if (is_new && leaders_.size() > 1) rare_.met("the active controller changed");
     // One that stood still while a later one was elected may count its votes now: it commits nothing any more.
-    const bool is_outdated = leaders_.rbegin()->first > quorum.epoch();
-    if (!is_outdated && raft.next_offset() < committed_)
+    // A bad node is not watched, so only its records show that it has led.
+    const bool is_outdated = std::max(leaders_.rbegin()->first, committed_.epoch) > quorum.epoch();
+    if (!is_outdated && raft.next_offset() < committed_.offset)
       report_.violate(
           "I3", fmt::format("node {}: it leads the quorum in epoch {} with a log up to {}; committed is {}",
-                            node, quorum.epoch().value, raft.next_offset().value, committed_.value));
+                            node, quorum.epoch().value, raft.next_offset().value, committed_.offset.value));
   }
   highest_ = std::max(highest_, quorum.epoch());
   // One that still waits for its quorum-state hasn't begun to lead, and hears nothing meanwhile.

@@ -20,7 +20,9 @@ class QuorumLedger {
   void lost_disk(int node) { nodes_.erase(node); }
   void look(int node, uint64_t incarnation, const RaftDriver& raft, Instant now);
   // Some node has replayed the metadata log up to there: it is committed.
-  void committed(Offset end) { committed_ = std::max(committed_, end); }
+  void committed(OffsetAndEpoch end) {
+    if (end.offset > committed_.offset) committed_ = end;
+  }
   LeaderEpoch highest_epoch() const { return highest_; }
 
  private:
@@ -48,7 +50,7 @@ class QuorumLedger {
   };
   std::map<LeaderEpoch, Led> leaders_;
   LeaderEpoch highest_{-1};
-  Offset committed_{0};
+  OffsetAndEpoch committed_{Offset(0), kNoLeaderEpoch};
 };
 
 }  // namespace moldau::sim

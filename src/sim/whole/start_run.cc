@@ -215,8 +215,7 @@ void StartRun::look(SimNode& machine) {
       inside.raft && (inside.raft->quorum().voters().ids().size() > 1 || inside.raft->settled());
   if (is_settled) quorum_.look(number, incarnation, *inside.raft, world_.now());
   if (!inside.follower) return;
-  if (images_.look(number, incarnation, *inside.follower))
-    quorum_.committed(images_.newest_offset() + int64_t{1});
+  if (images_.look(number, incarnation, *inside.follower)) quorum_.committed(images_.newest()->end());
   const ImageReplay& replay = inside.follower->replay();
   if (!replay.is_whole() || !replay.image().cluster_id()) return;
   const std::string& id = *replay.image().cluster_id();
