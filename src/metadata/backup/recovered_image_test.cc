@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "metadata/backup/cleanup_pause.h"
 #include "metadata/bootstrap_records.h"
 #include "metadata/replay/image_replay.h"
 
@@ -173,6 +174,12 @@ TEST_F(RecoveredImageTest, ABackupRoundTripsAndDetectsEveryDamagedByte) {
     EXPECT_FALSE(decode_backup(as_bytes(damaged))) << i;
     EXPECT_FALSE(decode_backup(as_bytes(bytes).first(i))) << i;
   }
+}
+
+TEST_F(RecoveredImageTest, ThePauseIsReadLikeAnyBoolean) {
+  write(protocol::ConfigRecord{
+      .resource_type = 4, .resource_name = "", .name = kCleanupPaused, .value = " TRUE"});
+  EXPECT_TRUE(pauses_cleanup(replay_.image()));
 }
 
 }  // namespace
