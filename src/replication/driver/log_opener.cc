@@ -87,8 +87,9 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
   facts.other_logs = found_.current.count(name) > (facts.own_log ? 1U : 0U);
   // No other replica could complete the target of an unfinished move. A swap renames the source to -delete first.
   const auto [futures, futures_end] = found_.futures.equal_range(name);
-  const bool was_assigned = std::any_of(
-      futures, futures_end, [&](const auto& each) { return each.second.root == assigned_root(id); });
+  const bool was_assigned = std::any_of(futures, futures_end, [&](const auto& each) {
+    return each.second.log.topic_id == id.topic_id && each.second.root == assigned_root(id);
+  });
   const bool may_be_missing =
       !facts.future || (partition->replicas.size() == 1 && !was_assigned && !deleted_names_.contains(name));
   if (starting_ && !facts.own_log && may_be_missing && !facts.unopened_directory && !verdicts_.contains(id)) {
