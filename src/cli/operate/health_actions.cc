@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <set>
-
 #include <ostream>
+#include <set>
 
 #include "admin/health/verdict.h"
 #include "cli/storage/storage_nodes.h"
@@ -103,9 +102,8 @@ void warn_of_retired_controllers(Session& session, const health::ClusterState& s
     if (!state.quorum.voter(id))
       session.warn(fmt::format(
           "warning: controller {0} is no voter, but is registered as Kafka or an older release. That turns "
-          "off "
-          "the protection against missing disks. If it has stopped for good, run `moldau quorum remove {0} "
-          "--unregister`",
+          "off the protection against missing disks. If it has stopped for good, run "
+          "`moldau quorum remove {0} --unregister`",
           id));
 }
 

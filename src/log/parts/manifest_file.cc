@@ -83,8 +83,8 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how) {
   io::IoStatus done = write(synced);
   if (done && !manifest.segments.empty() && mark_ != ManifestMark::of(slot_)) {
     done = update_mark(synced);
-    if (has_error(done, io::IoError::Kind::
-                            kNoSpace))  // an older mark is safe, unless it shows the active segment as closed
+    // An older mark is safe, unless it shows the active segment as closed.
+    if (has_error(done, io::IoError::Kind::kNoSpace))
       done = mark_ && mark_->last_segment > manifest.segments.back().base ? remove_mark() : io::IoStatus();
   }
   unwritten_ = !done;
