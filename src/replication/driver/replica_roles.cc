@@ -196,7 +196,8 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     else
       taken.new_epoch = partition->follow(role.term.epoch, role.leader, high_watermark);
     if (continues)
-      partition->continuation().start([this, id] { p_.lane.post([this, id] { update_now(id); }); });
+      partition->continuation().start(role.term.recovering,
+                                      [this, id] { p_.lane.post([this, id] { update_now(id); }); });
     // Also within a leader epoch: the leader may have had no address when the epoch began.
     if (!taken.leads && (taken.new_epoch || !is_planted(PlantedBug::kForgetsFencedLeader)))
       taken.fetch_from = partition->follower().position();

@@ -37,20 +37,23 @@ bool RemoteContinuation::is_blank() const {
   return log.log_end() == Offset(0) || (log.log_end() == log.log_start() && log.leader_epochs().empty());
 }
 
-// With unclean.leader.election.enable, the topic prefers a quick leader to its records.
-bool RemoteContinuation::is_needed(LeaderEpoch epoch, bool elected_uncleanly) {
-  if (!owner_.options().log.tiered() || !owner_.host().remote_logs || epoch <= ready_for_ || role_.leader())
-    return false;
-  may_lack_committed_ = elected_uncleanly || role_.defence().lacks_committed(owner_.log().log_end());
-  return restarted_in_ > ready_for_ || is_blank() ||
-         (may_lack_committed_ && !owner_.options().unclean_leader_election);
+bool RemoteContinuation::may_lack_committed(bool elected_uncleanly) const {
+  return elected_uncleanly || role_.defence().lacks_committed(owner_.log().log_end());
 }
 
-void RemoteContinuation::start(io::Task done) {
+// With unclean.leader.election.enable, the topic prefers a quick leader to its records.
+bool RemoteContinuation::is_needed(LeaderEpoch epoch, bool elected_uncleanly) const {
+  if (!owner_.options().log.tiered() || !owner_.host().remote_logs || epoch <= ready_for_ || role_.leader())
+    return false;
+  return restarted_in_ > ready_for_ || is_blank() ||
+         (may_lack_committed(elected_uncleanly) && !owner_.options().unclean_leader_election);
+}
+
+void RemoteContinuation::start(bool elected_uncleanly, io::Task done) {
   if (done_) return;
   done_ = std::move(done);
   owner_.host().remote_logs->find_uploaded_log(
-      owner_.host().lane, {owner_.identity().id, role_.epoch(), may_lack_committed_},
+      owner_.host().lane, {owner_.identity().id, role_.epoch(), may_lack_committed(elected_uncleanly)},
       lifetime_.guard([this, epoch = role_.epoch()](const Found& found) { on_found(epoch, found); }));
 }
 

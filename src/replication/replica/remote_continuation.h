@@ -12,10 +12,10 @@ class RemoteContinuation {
   RemoteContinuation(PartitionLog& owner, PartitionRole& role, PartitionFollower& follower)
       : owner_(owner), role_(role), follower_(follower) {}
 
-  // Whether start() must succeed before the replica leads in `epoch`. Call it before each start().
-  bool is_needed(LeaderEpoch epoch, bool elected_uncleanly);
+  // Whether start() must succeed before the replica leads in `epoch`.
+  bool is_needed(LeaderEpoch epoch, bool elected_uncleanly) const;
   // For a replica that follows nobody. `done` runs after the attempt, unless the partition retires or another attempt is running.
-  void start(io::Task done);
+  void start(bool elected_uncleanly, io::Task done);
   // For a leader: aborts the uploaded transactions that start() could not, or an earlier leader did not. False: try again soon.
   bool abort_remaining(PartitionAppender& appender);
 
@@ -23,6 +23,7 @@ class RemoteContinuation {
   using Found = Result<std::optional<ports::RemoteLogs::UploadedLog>>;
 
   bool is_blank() const;
+  bool may_lack_committed(bool elected_uncleanly) const;
   void on_found(LeaderEpoch epoch, const Found& found);
   void abort_decided(LeaderEpoch epoch, OffsetAndEpoch last);
   void finish(LeaderEpoch epoch, bool succeeded);
@@ -32,7 +33,6 @@ class RemoteContinuation {
   PartitionFollower& follower_;
   LeaderEpoch ready_for_{0};     // it may lead in this epoch
   LeaderEpoch restarted_in_{0};  // above ready_for_: its transactions are not checked yet
-  bool may_lack_committed_ = false;
   io::Task done_;
   io::Timer pause_;
   io::Lifetime lifetime_;
