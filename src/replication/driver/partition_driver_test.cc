@@ -262,6 +262,34 @@ TEST(PartitionDriver, what_a_failed_flush_has_left_counts_once_there_is_room) {
     }
 }
 
+TEST(PartitionDriver, a_new_replica_reports_its_end_only_after_a_flush_that_succeeded) {
+  BrokerBench b(4);
+  b.host_topic("t", 1, BrokerId(2));
+  b.wait([&] { return b.partition("t") != nullptr; });
+  BatchBuilder batch({});
+  batch.add(1, std::nullopt, as_bytes(std::string_view("value")));
+  const Buffer records = Buffer::copy_of(as_bytes(batch.build()));
+  const auto fetch = [&] {
+    ErrorCode error = ErrorCode::kUnknownServerError;
+    b.on_partition("t", [&](Partition& partition, io::Task done) {
+      partition.role().compaction().continuity().observe({.adding = true});
+      partition.follower().append_fetched({LeaderEpoch(0), Offset(0), records, records, Offset(1), Offset(0)},
+                                          [&, done = std::move(done)](const auto& followed) mutable {
+                                            error = followed.error;
+                                            done();
+                                          });
+    });
+    return error;
+  };
+  b.disk().inject(
+      {.path_part = "leader-epoch-checkpoint", .times = sim::kSticky, .error = io::IoError::Kind::kNoSpace});
+  ASSERT_EQ(fetch(), ErrorCode::kKafkaStorageError);
+  EXPECT_EQ(fetch(), ErrorCode::kKafkaStorageError);
+  b.disk().clear_faults();
+  EXPECT_EQ(fetch(), ErrorCode::kNone);
+  EXPECT_EQ(b.partition("t")->log().synced_end(), Offset(1));
+}
+
 TEST(PartitionDriver, a_checkpoint_with_nothing_new_waits_for_the_one_under_way) {
   BrokerBench b(1, 1);
   b.host_topic("t");

@@ -202,7 +202,8 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     if (!taken.leads && (taken.new_epoch || !is_planted(PlantedBug::kForgetsFencedLeader)))
       taken.fetch_from = partition->follower().position();
     // The fetcher then asks for durable_position() first.
-    if (taken.fetch_from && continuity.has_unchecked_tail()) taken.fetch_from->durable = false;
+    if (taken.fetch_from && (continuity.has_unchecked_tail() || partition->follower().has_unflushed_copy()))
+      taken.fetch_from->durable = false;
     if (role.reports_log_end && owes_sync(*partition)) {
       report_after_flush(id, *partition);
     } else if (role.reports_log_end) {

@@ -63,6 +63,7 @@ void PartitionFollower::durable_position(LeaderEpoch epoch, Done done) {
       role_.high_watermark() < log().log_end()) {  // NoTailAfterAbsence
     return cut(truncation_to(role_.high_watermark()), std::move(done));
   }
+  if (!owner_.must_flush_first() && has_unflushed_copy()) return flush_copy(epoch, false, std::move(done));
   if (!owner_.must_flush_first()) return done({.position = position()});
   when_flushed_ = [this, epoch, done = std::move(done)]() mutable {
     durable_position(epoch, std::move(done));
@@ -87,7 +88,7 @@ void PartitionFollower::checkpointed_position(LeaderEpoch epoch, Done done) {
 void PartitionFollower::append_fetched(Fetched fetched, Done done) {
   ASSERT(host_.lane.inside());
   if (!role_.follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-  if (fetched.offset < log().log_end() && owner_.must_flush_first()) {
+  if (fetched.offset < log().log_end() && (owner_.must_flush_first() || completes_copy(fetched))) {
     // It was appended before, and the flush failed, on a full disk say: what counts is that it becomes durable.
     fetched.records = {};
     return append_batches(std::move(fetched), OpenFiles::kInPool, std::move(done));
@@ -162,7 +163,7 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return reject(fetched.offset, "the first batch has a later leader epoch than the leader",
                   std::move(done));
   follow_offsets(fetched);
-  if (completes_copy(fetched)) return flush_copy(fetched.epoch, std::move(done));
+  if (completes_copy(fetched)) return flush_copy(fetched.epoch, true, std::move(done));
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
   owner_.sync([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
@@ -178,12 +179,16 @@ bool PartitionFollower::completes_copy(const Fetched& fetched) const {
          log().log_end() >= fetched.high_watermark && log().synced_end() < fetched.high_watermark;
 }
 
-// Only once in a leader epoch, so that a slow disk still catches up.
-void PartitionFollower::flush_copy(LeaderEpoch epoch, Done done) {
-  owner_.flush([this, epoch, done = std::move(done)](const Status& flushed) mutable {
+bool PartitionFollower::has_unflushed_copy() const {
+  return role_.compaction().continuity().is_being_added() && log().synced_end() < log().log_end();
+}
+
+// A complete copy is flushed only once in a leader epoch, so that a slow disk still catches up.
+void PartitionFollower::flush_copy(LeaderEpoch epoch, bool is_complete, Done done) {
+  owner_.flush([this, epoch, is_complete, done = std::move(done)](const Status& flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
     if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    flushed_copy_in_ = epoch;
+    if (is_complete) flushed_copy_in_ = epoch;
     done(followed());
   });
 }

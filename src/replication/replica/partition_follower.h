@@ -45,7 +45,8 @@ class PartitionFollower {
   void restart_after(LeaderEpoch epoch, Offset log_start, OffsetAndEpoch last, Done done);
 
   LogPosition position() const;
-  int64_t lag() const;  // behind the high watermark in the last response of the present leader
+  bool has_unflushed_copy() const;  // its first fetch in a leader epoch may end a reassignment
+  int64_t lag() const;              // behind the high watermark in the last response of the present leader
   void on_flushed() {
     if (when_flushed_) std::exchange(when_flushed_, {})();
   }
@@ -55,7 +56,7 @@ class PartitionFollower {
   Log& log() const { return owner_.log(); }
   Followed followed() const;
   bool completes_copy(const Fetched& fetched) const;
-  void flush_copy(LeaderEpoch epoch, Done done);
+  void flush_copy(LeaderEpoch epoch, bool is_complete, Done done);
   void follow_offsets(const Fetched& fetched);
   void advance_log_start(Offset start);
   Followed refuse_for_space(const Fetched& fetched);
