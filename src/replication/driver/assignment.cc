@@ -195,7 +195,7 @@ void Assignment::close(int64_t broker_epoch, DataDirectories::Done done) {
   moves_.stop();
   retry_timer_.cancel();
   auto on_closed = [&witness = p_.directories.witness(), done = std::move(done)](Status closed) mutable {
-    witness.close();
+    if (closed) witness.close();  // a stop that fails is no worse than a crash
     done(std::move(closed));
   };
   log_closing_.emplace(LogClosing::Parts{p_.lane, p_.logger, p_.directories, p_.partitions,

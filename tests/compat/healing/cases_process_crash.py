@@ -10,7 +10,7 @@ from harness.cases import case
 from harness.cluster import Cluster, kill_together
 from harness.commands import answer, moldau
 from harness.processes import run
-from harness.topics import create
+from harness.topics import create, create_on
 from harness.waiting import wait_until
 
 RECORDS = 10
@@ -56,6 +56,21 @@ def a_quorum_topic_is_writable_when_k_killed_replicas_are_back(context):
     write(leader, topic)
     assert len(rdkafka.read(leader, topic, 2 * RECORDS)) == 2 * RECORDS
     assert unclean_elections(cluster) == 0
+
+
+@case()
+def a_stop_that_fails_counts_as_a_crash(context):
+    broker, topic = context.new_broker({}).start(), context.topic()
+    create_on(broker, topic, [1])
+    write(broker, topic)
+    obstacle = broker.data / ".kafka_cleanshutdown"
+    obstacle.mkdir()
+    broker.process.terminate(30)
+    assert "the stop is not clean" in broker.process.output()
+    obstacle.rmdir()
+    broker.start()
+    assert len(rdkafka.read(broker, topic, RECORDS)) == RECORDS
+    assert "counts as unclean" not in broker.process.output()
 
 
 def killed_last_leader(context):
