@@ -111,6 +111,7 @@ OF_SHARE_GROUPS = {
     "AlterShareGroupOffsets": [
         (r"topics = doubled: \.responses has 2 rows", REPEATED),
         (r"(partition_index = -\d+|start_offset = -2): ", "docs/reference/differences.md: a reset needs a partition and an offset that can exist"),
+        (r"\.topics\[0\]\.partitions has 2 rows, Kafka's 1: ", "docs/reference/differences.md: a first reset initializes the whole topic"),
     ],
 }
 

@@ -130,7 +130,7 @@ void ShareStateChanges::initialize(Queue queue, Summaries found) {
   auto topics = found_by_topic(change, found);
   send(queue, [this, &change, found = std::move(found), topics = std::move(topics)](
                   size_t i, SharePartitionKey key, ports::ShareStatePort::StateDone done) {
-    const bool resets = change.kind == share_group::StateChange::Kind::kReset;
+    const bool resets = std::ranges::binary_search(change.named, key.partition);
     const FoundStates& topic = topics.at(key.partition.topic_id);
     const ErrorCode error = resets ? found[i].error : topic.error;
     if (error != ErrorCode::kNone || (!resets && found[i].start_offset >= Offset(0)))

@@ -107,9 +107,13 @@ TEST_F(ShareGroups, AResetCreatesTheGroupAndNeedsItEmpty) {
   EXPECT_TRUE(reset("t", 2, 5)->partitions.empty());
   EXPECT_TRUE(reset("t", 0, -2)->partitions.empty());
   EXPECT_FALSE(group());
-  finish(*reset("t", 0, 5));
+  const StateChange change = reset("t", 0, 5).value();
+  EXPECT_EQ(change.start_offsets, (std::vector{Offset(5), Offset(-1)}))
+      << "the other one follows the group's policy";
+  EXPECT_EQ(change.named, (Assignment{{topic, PartitionId(0)}}));
+  finish(change);
   join("a", {"t"});
-  EXPECT_EQ(assigned["a"], (Assignment{{topic, PartitionId(0)}}));
+  EXPECT_EQ(assigned["a"].size(), 2U);
   EXPECT_EQ(reset("t", 0, 6).error().code, kNonEmptyGroup);
 }
 

@@ -1,6 +1,7 @@
 #include "coordinator/group/share/state_planner.h"
 
 #include <limits>
+#include <set>
 #include <utility>
 
 #include "base/assert.h"
@@ -76,6 +77,20 @@ std::map<TopicPartition, Offset> valid_offsets(const protocol::AlterShareGroupOf
     }
   }
   return out;
+}
+
+// The other partitions of a topic that is new to the group would later count as added, and start at offset 0.
+void add_other_partitions(std::map<TopicPartition, Offset>& offsets, const ShareGroup& group,
+                          const ClusterImage& image) {
+  std::set<Uuid> topics;
+  for (const auto& [id, offset] : offsets)
+    if (!has_topic(group.state->initialized, id.topic_id)) topics.insert(id.topic_id);
+  for (const Uuid& id : topics) {
+    const TopicImage& topic = *image.topic(id);
+    topic.partitions.for_each([&](PartitionId index, const auto& /*partition*/) {
+      offsets.try_emplace({id, index}, first_start_offset(group, topic));
+    });
+  }
 }
 
 }  // namespace
@@ -176,7 +191,10 @@ Result<PlannedChange> StatePlanner::begin(const protocol::AlterShareGroupOffsets
     return fail(ErrorCode::kCoordinatorLoadInProgress,
                 "An interrupted deletion of the group's offsets is still in progress.");
   StateChange change{.kind = kReset};
-  for (const auto& [id, offset] : valid_offsets(request, *image_, response)) {
+  auto offsets = valid_offsets(request, *image_, response);
+  for (const auto& [id, offset] : offsets) change.named.push_back(id);
+  add_other_partitions(offsets, draft.group(), *image_);
+  for (const auto& [id, offset] : offsets) {
     change.partitions.push_back(id);
     change.start_offsets.push_back(offset);
     if (!std::ranges::binary_search(state.initialized, id)) state.initializing.push_back(id);

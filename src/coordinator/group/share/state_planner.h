@@ -24,6 +24,7 @@ struct StateChange {
   int32_t state_epoch = 0;
   Assignment partitions;              // empty: the change is complete without finish()
   std::vector<Offset> start_offsets;  // one for each partition, unless it is a deletion
+  Assignment named;                   // by a reset; its other partitions are only initialized
 };
 
 struct PlannedChange {
