@@ -44,6 +44,7 @@ bool Leader::change(Term term, Instant now) {
       term_.reassigning = term.reassigning;
       term_.adding = std::move(term.adding);
       term_.removing = std::move(term.removing);
+      term_.has_eligible = term.has_eligible;
     }
     return raise_high_watermark(now);
   }
@@ -105,12 +106,19 @@ size_t Leader::needed() const {
   return std::min(static_cast<size_t>(configured), followers_.size() + 1);
 }
 
+// NoStallForNewReplicas
+bool Leader::lacks_only_new_replicas() const {
+  return term_.isr.size() < needed() && !term_.has_eligible && term_.slack == 0 &&
+         std::ranges::all_of(
+             followers_, [&](const FollowerState& f) { return in_isr(f.id) || lists(term_.adding, f.id); });
+}
+
 bool Leader::has_min_isr() const {
-  return term_.isr.size() >= needed();
+  return term_.isr.size() >= needed() || lacks_only_new_replicas();
 }
 
 bool Leader::has_min_maximal_isr() const {
-  return term_.isr.size() + (pending_ && pending_->joins ? 1 : 0) >= needed();
+  return term_.isr.size() + (pending_ && pending_->joins ? 1 : 0) >= needed() || lacks_only_new_replicas();
 }
 
 size_t Leader::in_sync_copies(Offset end) const {
@@ -323,11 +331,12 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
   } else if (term_.slack > 0) {
     for (const BrokerId id : term_.isr)
       if (!lists(answer.isr, id)) term_.other_members.push_back(id);
-  } else if (awaited_ || !pending_->joins || !has_min_isr()) {  // H5
+  } else if (awaited_ || !pending_->joins || term_.isr.size() < needed()) {  // H5
     awaited_ = answer.partition_epoch;
   }
   pending_.reset();
   on_isr_changed();
+  term_.has_eligible |= answer.isr.size() < term_.isr.size();  // until the metadata tells
   term_.isr = answer.isr;
   term_.recovering = false;
   term_.partition_epoch = answer.partition_epoch;
@@ -342,6 +351,7 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
 bool Leader::wants_no_slack(Instant now) const {
   if (rules_.quorum_required_acks == 0 || rules_.shutting_down || term_.hand_over) return true;
   if (!term_.reassigning) return false;
+  if (lacks_only_new_replicas()) return true;
   bool can_complete = true;
   for (const BrokerId id : term_.adding) {
     if (in_isr(id)) return true;  // a cancellation must leave replicas that have everything

@@ -22,6 +22,7 @@
 //   H4  metadata that is older than an answer of the controller, or as old, changes neither ISR nor slack
 //   H5  without slack, a response that shrinks the ISR, or grows one that was below the min ISR, stops the high watermark until
 //       the metadata has that change. The controller may know a higher min ISR, and then keeps other replicas eligible
+//   NoStallForNewReplicas  replicas that a reassignment adds do not raise the min ISR, unless a replica is eligible to lead
 //
 // With quorum.required.acks, slack.h replaces H2 and H3 unless the leader wants no slack.
 #pragma once
@@ -177,6 +178,7 @@ class Leader {
   bool may_join(const FollowerState& follower) const;
   bool counts(const FollowerState& follower, Instant now) const;
   size_t needed() const;
+  bool lacks_only_new_replicas() const;
   void set_replicas();
   const IsrChange& propose(std::vector<BrokerId> isr, std::optional<BrokerId> joins,
                            std::optional<int8_t> slack = std::nullopt);

@@ -23,7 +23,8 @@ struct LeaderTerm {
   // Replicas that the controller would not add to the ISR: their broker is not active, or their log directory is offline.
   // This can change without a new partition epoch.
   std::vector<BrokerId> offline = {};
-  bool recovering = false;  // after an unclean election; any accepted proposal ends it
+  bool recovering = false;    // after an unclean election; any accepted proposal ends it
+  bool has_eligible = false;  // the ELR is not empty
 };
 
 inline bool lists(std::span<const BrokerId> ids, BrokerId id) {

@@ -51,6 +51,26 @@ TEST(Leader, MinIsrCountsNoMoreReplicasThanThereAre) {
   EXPECT_TRUE(leader({b1, b2, b3}, {b1, b3}, 0, 0, 2).has_min_isr());
 }
 
+TEST(Leader, AnAddedReplicaRaisesTheMinIsrOnlyWhileItIsEligible) {
+  for (const Leader::Rules rules :
+       {Leader::Rules{.min_insync_replicas = 2}, Leader::Rules{.quorum_required_acks = 2}}) {
+    LeaderTerm term{.epoch = LeaderEpoch(3),
+                    .partition_epoch = PartitionEpoch(1),
+                    .replicas = {b1, b2, b3},
+                    .isr = {b1},
+                    .reassigning = true,
+                    .adding = {b2, b3}};
+    Leader it(b1, kNobody, rules, term, Offset(0), Offset(0), kNow);
+    EXPECT_TRUE(it.on_append(Offset(1), kNow));
+    term.has_eligible = true;
+    it.change(term, kNow);
+    EXPECT_FALSE(it.on_append(Offset(2), kNow));
+    term.has_eligible = false;
+    term.adding = {b3};
+    EXPECT_FALSE(it.change(term, kNow)) << "an old replica is out of sync";
+  }
+}
+
 TEST(Leader, ALoneLeaderReportsOnceThatItHasRecovered) {
   LeaderTerm term{LeaderEpoch(3), PartitionEpoch(1), {b1, b2}, {b1}};
   term.recovering = true;

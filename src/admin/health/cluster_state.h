@@ -37,8 +37,11 @@ struct SurveyedPartition {
 
   // The ISR size below which acks=all fails.
   int64_t min_isr() const {
-    return std::min(std::max(min_insync_replicas, quorum_required_acks),
-                    static_cast<int64_t>(replicas.size()));
+    const auto is_absent = [&](int32_t id) { return std::ranges::count(isr, id) == 0; };
+    const bool lacks_only_new_replicas = offline.empty() && std::ranges::count_if(replicas, is_absent) ==
+                                                                std::ranges::count_if(adding, is_absent);
+    return std::min<int64_t>(std::max(min_insync_replicas, quorum_required_acks),
+                             std::ssize(lacks_only_new_replicas ? isr : replicas));
   }
   bool has_replica_on(int32_t broker) const { return std::ranges::find(replicas, broker) != replicas.end(); }
 };

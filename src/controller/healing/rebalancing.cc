@@ -14,7 +14,7 @@ namespace {
 constexpr int64_t kReliefMarginPercent = 5;
 constexpr size_t kMaxBalanceSample = 2000;  // partitions; it bounds the time that the balancer takes
 
-// With fewer replicas than min.insync.replicas, acks=all would fail until the added replica is in sync.
+// With fewer replicas than min.insync.replicas, an older leader would refuse acks=all until the added replica is in sync.
 size_t min_replicas_to_move(const Pass& pass, const TopicImage& topic) {
   return static_cast<size_t>(min_isr_in_force(pass.view.image, topic.name, pass.view.options));
 }

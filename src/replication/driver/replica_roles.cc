@@ -27,7 +27,8 @@ Leader::Term term_of(const PartitionRegistration& partition) {
                     .reassigning = partition.is_reassigning(),
                     .adding = broker_ids(partition.adding_replicas),
                     .removing = broker_ids(partition.removing_replicas),
-                    .recovering = partition.recovery_state == LeaderRecoveryState::kRecovering};
+                    .recovering = partition.recovery_state == LeaderRecoveryState::kRecovering,
+                    .has_eligible = !partition.elr.empty()};
   if (partition.slack == 0) return term;
   term.other_members = broker_ids(partition.elr);
   for (const int32_t id : partition.last_known_elr.raw()) term.other_members.emplace_back(id);

@@ -28,7 +28,16 @@ struct PartitionRow {
     const auto assigned = std::ranges::count_if(state->replicas.raw(), [](int32_t id) { return id >= 0; });
     return under_replicated() && isr() >= assigned - static_cast<int64_t>(state->adding_replicas.size());
   }
-  bool under_min_isr() const { return isr() < std::min<int64_t>(min_isr, replicas()); }
+  // NoStallForNewReplicas of replication/leader.h
+  bool lacks_only_new_replicas() const {
+    return state->elr.empty() && state->slack == 0 &&
+           std::ranges::all_of(state->replicas.raw(), [&](int32_t id) {
+             return state->isr.contains(BrokerId(id)) || state->adding_replicas.contains(BrokerId(id));
+           });
+  }
+  bool under_min_isr() const {
+    return isr() < std::min<int64_t>(min_isr, replicas()) && !lacks_only_new_replicas();
+  }
   bool at_min_isr() const { return isr() == std::min<int64_t>(min_isr, replicas()); }
 };
 
