@@ -68,6 +68,15 @@ TEST(DrainStep, FollowsFromTheClusterStateAlone) {
   EXPECT_EQ(next_drain_step(state, 5).error().code, ErrorCode::kInvalidReplicationFactor);
 }
 
+TEST(DrainStep, LetsHealingFinishTheMovesOffABrokerThatIsDown) {
+  ClusterState state = cluster_with({{"t", 0, 1, {5, 1, 2, 4}, {1, 2}, {5}, {4}}});
+  EXPECT_TRUE(next_drain_step(state, 4)->excludes_from_healing);
+  state.brokers[4].condition = BrokerCondition::kFenced;
+  EXPECT_FALSE(next_drain_step(state, 4)->excludes_from_healing);
+  state.partitions[0] = partition({5, 1, 2}, {5, 1, 2});
+  EXPECT_TRUE(next_drain_step(state, 4)->excludes_from_healing);
+}
+
 TEST(DrainStep, NamesWhatStandsInItsWay) {
   ClusterState state = cluster_with({partition({4}, {})});
   EXPECT_EQ(next_drain_step(state, 4).error().code, ErrorCode::kLeaderNotAvailable);

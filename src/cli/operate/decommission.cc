@@ -32,7 +32,7 @@ class Decommission {
       if (options_.dry_run) return print_result("dry run: nothing was changed", step.moves);
       if (step.kind == kFinished)
         end_healing_exclusion(cluster_, options_.broker, warn_);
-      else if (first)
+      else if (step.excludes_from_healing && !std::exchange(excluded_, true))
         exclude_from_healing(cluster_, options_.broker, warn_);
       if (step.kind == kStartMoves) {
         TRY(start_moves(step.moves));
@@ -137,7 +137,7 @@ class Decommission {
   const Warn warn_ = [this](const std::string& line) { session_.warn(line); };
   std::vector<Move> started_;
   std::string reported_;
-  bool throttled_ = false, removed_throttle_ = false;
+  bool excluded_ = false, throttled_ = false, removed_throttle_ = false;
 };
 
 }  // namespace

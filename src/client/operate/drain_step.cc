@@ -44,6 +44,7 @@ Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t bro
                       p.topic, p.index));
     }
   }
+  step.excludes_from_healing = state.is_up(broker) || step.running.empty();
   if (!step.moves.empty())
     step.kind = kStartMoves;
   else if (!step.running.empty())

@@ -23,6 +23,8 @@ struct DrainStep {
   std::vector<Reassignment> running;           // those that take a replica from the broker
   std::optional<int32_t> stopped_destination;  // one of those waits for this broker
   bool is_voter = false;
+  // False while replicas leave a broker that is down: the exclusion would cancel healing's moves, and nothing moves to it.
+  bool excludes_from_healing = true;
 };
 
 // Replicas go only to brokers that are up. INVALID_REPLICATION_FACTOR: there are too few of them.

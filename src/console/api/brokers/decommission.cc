@@ -83,7 +83,7 @@ Result<json::Object> advance_decommission(const Call& call) {
   if (step.kind == DrainStep::Kind::kUnregister) {
     TRY(client::unregister_drained(call.cluster, broker, warn));
   } else {
-    client::exclude_from_healing(call.cluster, broker, warn);
+    if (step.excludes_from_healing) client::exclude_from_healing(call.cluster, broker, warn);
     TRY(client::start_drain_moves(call.cluster, step.moves, throttle.value_or(0)));
   }
   return warnings.done();
