@@ -17,11 +17,23 @@ std::unexpected<Error> contradiction(std::string cause) {
 }
 
 std::unexpected<Error> other_records(Offset offset) {
-  return contradiction(
-      fmt::format("the source has other records at offset {}: it was truncated or re-created", offset.value));
+  return contradiction(fmt::format("the source has other records at offset {}: {}", offset.value, kDiverged));
+}
+
+std::unexpected<Error> ends_before(Offset end) {
+  return contradiction(fmt::format("the source's log ends before offset {}: {}", end.value, kDiverged));
 }
 
 }  // namespace
+
+// The failure names an offset, so it is settled once the copy has grown.
+Status Continuity::take_on_trust(const LocalLog& local, Overlap overlap) {
+  if (divergence_ == other_records(local.end - 1).error().message ||
+      divergence_ == ends_before(local.end).error().message)
+    return contradiction(divergence_);
+  overlap_ = overlap;
+  return {};
+}
 
 void Continuity::interrupt() {
   overlap_.reset();
@@ -35,8 +47,7 @@ Offset Continuity::fetch_offset(const LocalLog& local) const {
 
 Status Continuity::on_out_of_range(const LocalLog& local, Offset start) {
   if (const Offset asked = fetch_offset(local); start <= asked && asked <= local.end && local.end > Offset(0))
-    return contradiction(fmt::format("the source's log ends before offset {}: it was truncated or re-created",
-                                     local.end.value));
+    return ends_before(local.end);
   lowest_fetch_ = std::max(start, Offset(0));
   return {};
 }
@@ -48,16 +59,17 @@ Result<bool> Continuity::on_fetched(const LocalLog& local, const SourceLog& sour
     return other_records(local.end - 1);
   if (is_confirmed()) return false;
   if (local.start == local.end)
-    overlap_ = Overlap::kEqual;
+    TRY(take_on_trust(local, Overlap::kEqual));
   else if (!batches.overlap.empty())
     return true;
   else if (!batches.fresh.empty() || source_.start >= local.end)
-    overlap_ = Overlap::kUnknown;
+    TRY(take_on_trust(local, Overlap::kUnknown));
   return false;
 }
 
 Status Continuity::on_compared(const LocalLog& local, Overlap overlap) {
   if (overlap == Overlap::kDifferent) return other_records(local.end - 1);
+  if (overlap == Overlap::kUnknown) return take_on_trust(local, overlap);
   overlap_ = overlap;
   return {};
 }

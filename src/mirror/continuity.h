@@ -4,14 +4,18 @@
 //   CheckBeforeChange  after an interruption, nothing is appended or deleted before the last copied batch was compared again
 //   NoMissedTombstone  a compacted log takes no gap that may have held a tombstone or a marker for its records
 //   NoLostMarker       no transaction stays open that the source has ended
+//   ProofAfterFailure  once the source has diverged, only an equal last batch lets the copy continue
 #pragma once
 #include <optional>
+#include <string>
 
 #include "base/time.h"
 #include "mirror/source_batches.h"
 #include "mirror/synced.h"
 
 namespace moldau::mirror {
+
+inline constexpr std::string_view kDiverged = "it was truncated or re-created";  // ends such a failure
 
 struct LocalLog {
   Offset start{0}, committed{0}, end{0};
@@ -24,6 +28,8 @@ class Continuity {
   explicit Continuity(Synced synced) : synced_(synced) {}
 
   void interrupt();
+  // The last failure with kDiverged that `mirror recover` has cleared.
+  void set_divergence(std::string_view failure) { divergence_ = failure; }
   Offset fetch_offset(const LocalLog& local) const;
   // The source has refused fetch_offset(), and its log starts at `start`.
   Status on_out_of_range(const LocalLog& local, Offset start);
@@ -53,6 +59,9 @@ class Continuity {
     WallMs at_ms = 0;
   };
 
+  Status take_on_trust(const LocalLog& local, Overlap overlap);
+
+  std::string divergence_;
   std::optional<Overlap> overlap_;
   Offset lowest_fetch_{0};
   SourceLog source_;

@@ -70,11 +70,14 @@ protocol::ReportMirrorRequest unreported_progress(const ClusterImage& image,
   protocol::ReportMirrorRequest request;
   for (const ProgressMap& lane : lanes) {
     for (const auto& [id, progress] : lane) {
-      if (progress.failure.empty() && !progress.seal && !progress.synced) continue;
+      if (progress.failure.empty() && !progress.seal && !progress.synced && !progress.disproves_divergence)
+        continue;
       const TopicImage* topic = image.topic(id.topic_id);
       const auto mark = topic ? TopicMark::read(image, topic->name) : std::nullopt;
       if (!mark) continue;
-      const bool has_news = progress.synced || (progress.seal && progress.seal != mark->seal(id.partition)) ||
+      const bool has_news = progress.synced || progress.disproves_divergence ||
+                            (progress.failure == kLostStop && mark->failure(id.partition) != kLostStop) ||
+                            (progress.seal && progress.seal != mark->seal(id.partition)) ||
                             (!progress.failure.empty() && mark->failure(id.partition).empty());
       if (!has_news) continue;
       const Synced synced = progress.synced.value_or(Synced{-1});
@@ -82,7 +85,7 @@ protocol::ReportMirrorRequest unreported_progress(const ClusterImage& image,
       request.partitions.push_back({id.topic_id, id.partition.value, progress.leader_epoch.value,
                                     progress.generation, progress.failure, synced.at_ms,
                                     synced.delete_retention_ms, seal.stop.value, seal.last.value,
-                                    seal.epoch.value});
+                                    seal.epoch.value, progress.disproves_divergence});
     }
   }
   return request;

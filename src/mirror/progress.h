@@ -14,6 +14,7 @@ struct Progress {
   std::string failure{};
   std::optional<Seal> seal{};
   std::optional<Synced> synced{};  // set when the stored time should be replaced
+  bool disproves_divergence = false;
   // ---- for operators
   Offset high_watermark{-1};
   std::optional<int64_t> lag{};  // at the last contact

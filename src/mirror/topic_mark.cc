@@ -34,7 +34,7 @@ std::string Seal::text() const {
 }
 
 std::string key_of(PartitionKey key, PartitionId partition) {
-  constexpr std::array kNames = {"failure", "seal", "synced"};
+  constexpr std::array kNames = {"failure", "seal", "synced", "divergence"};
   return fmt::format("{}.{}.{}", kMirrorKey, kNames[static_cast<size_t>(key)], partition.value);
 }
 
@@ -61,6 +61,11 @@ std::string TopicMark::text() const {
 
 std::string_view TopicMark::failure(PartitionId partition) const {
   const std::string* value = configs.find(key_of(PartitionKey::kFailure, partition));
+  return value ? *value : std::string_view();
+}
+
+std::string_view TopicMark::divergence(PartitionId partition) const {
+  const std::string* value = configs.find(key_of(PartitionKey::kDivergence, partition));
   return value ? *value : std::string_view();
 }
 

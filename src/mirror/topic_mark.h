@@ -24,7 +24,7 @@ struct Seal {
   std::string text() const;
 };
 
-enum class PartitionKey : uint8_t { kFailure, kSeal, kSynced };
+enum class PartitionKey : uint8_t { kFailure, kSeal, kSynced, kDivergence };
 std::string key_of(PartitionKey key, PartitionId partition);
 
 struct TopicMark {
@@ -34,7 +34,8 @@ struct TopicMark {
   // A follower of a tiered log asks for the end of the epoch before the first one.
   bool is_source_epoch(LeaderEpoch epoch) const { return epoch.value < base_epoch.value - 1; }
   bool is_ending() const { return state >= State::kStopping; }
-  std::string_view failure(PartitionId partition) const;  // empty: none
+  std::string_view failure(PartitionId partition) const;     // empty: none
+  std::string_view divergence(PartitionId partition) const;  // see Continuity
   std::optional<Seal> seal(PartitionId partition) const;
   Synced synced(PartitionId partition) const;
 

@@ -9,6 +9,7 @@
 #include "controller/configs/topic_configs.h"
 #include "controller/under_replicated.h"
 #include "metadata/topic_names.h"
+#include "mirror/continuity.h"
 #include "mirror/settings.h"
 #include "mirror/topic_mark.h"
 
@@ -130,9 +131,9 @@ class MirrorCommand {
   }
 
   void change_topic(const TopicImage& topic, TopicMark mark, std::optional<State> state) {
-    std::vector<std::string> cleared;
+    std::vector<PartitionId> cleared;
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration&) {
-      if (!state && !mark.failure(index).empty()) cleared.push_back(key_of(PartitionKey::kFailure, index));
+      if (!state && !mark.failure(index).empty()) cleared.push_back(index);
     });
     if (state ? state == mark.state : cleared.empty()) return;
     plan_.more = plan_.records.size() >= kMaxRecordsPerPlan / 2;
@@ -141,8 +142,13 @@ class MirrorCommand {
     ++mark.generation;
     if (mark.is_ending()) set(std::string(kStoppedPrefix) + topic.name, "true");
     add_config_record(plan_.records, {ConfigType::kTopic, topic.name}, kMirrorKey, mark.text());
-    for (const std::string& key : cleared)
-      add_config_record(plan_.records, {ConfigType::kTopic, topic.name}, key, std::nullopt);
+    for (const PartitionId index : cleared) {
+      if (mark.failure(index).ends_with(kDiverged))
+        add_config_record(plan_.records, {ConfigType::kTopic, topic.name},
+                          key_of(PartitionKey::kDivergence, index), mark.failure(index));
+      add_config_record(plan_.records, {ConfigType::kTopic, topic.name},
+                        key_of(PartitionKey::kFailure, index), std::nullopt);
+    }
   }
 
   const ControllerView& view_;

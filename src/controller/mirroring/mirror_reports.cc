@@ -156,6 +156,7 @@ void take_partition(const Report::Partition& report, std::string_view topic, Top
         Seal{Offset(report.stop_offset), Offset(report.seal_offset), LeaderEpoch(report.seal_epoch)}.text());
   if (report.failure == mirror::kLostStop || (!report.failure.empty() && mark.failure(index).empty()))
     set(PartitionKey::kFailure, std::string(report.failure.substr(0, kLongestFailure)));
+  if (report.disproves_divergence && !mark.divergence(index).empty()) set(PartitionKey::kDivergence, "");
   if (report.synced_ms >= 0)
     set(PartitionKey::kSynced, fmt::format("{},{}", report.synced_ms, report.delete_retention_ms));
 }

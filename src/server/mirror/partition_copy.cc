@@ -21,7 +21,9 @@ PartitionCopy::PartitionCopy(PartitionLane& lane, PartitionLog::Identity identit
       mark_(std::move(mark)),
       continuity_(mark_->synced(identity_.id.partition)),
       progress_{epoch, mark_->generation, clock().now(),
-                std::string(mark_->failure(identity_.id.partition))} {}
+                std::string(mark_->failure(identity_.id.partition))} {
+  continuity_.set_divergence(mark_->divergence(identity_.id.partition));
+}
 
 void PartitionCopy::set_mark(std::shared_ptr<const TopicMark> mark) {
   const std::string_view failure = mark->failure(identity_.id.partition);
@@ -31,6 +33,7 @@ void PartitionCopy::set_mark(std::shared_ptr<const TopicMark> mark) {
     damaged_fetches_ = 0;
     interrupt({});
   }
+  continuity_.set_divergence(mark->divergence(identity_.id.partition));
   mark_ = std::move(mark);
 }
 
@@ -212,6 +215,7 @@ Progress PartitionCopy::tick() {
   measure(local);
   Progress progress = progress_;
   progress.is_confirmed = continuity_.is_confirmed();
+  progress.disproves_divergence = progress.is_confirmed && !mark_->divergence(identity_.id.partition).empty();
   if (!log->obstacle().value_or("").empty()) progress.lag.reset();  // the source is not asked meanwhile
   progress.is_unchecked = continuity_.is_unchecked();
   const Synced synced = continuity_.synced(local), stored = mark_->synced(identity_.id.partition);

@@ -65,6 +65,20 @@ def test_a_contradiction_fails_its_partition_and_deletes_nothing(context):
     assert receive(mirror.target, "replaced") == ["2 x", "3 y"]
 
 
+def test_a_diverged_source_recovers_only_with_an_equal_batch(context):
+    source, mirror = mirrored(context, t=three())
+    source.replace(t=Log().add(b"a"))
+    mirror.partition("t", "ends before offset 3", state="FAILED")
+    source.replace(t=Log(start=3).add(b"x", at=3))
+    mirror.run("recover", code=1)
+    assert receive(mirror.target, "t") == ["0 a", "1 b", "2 c"]
+    source.replace(t=three())
+    mirror.run("recover")
+    wait_until(lambda: 'divergence.0"=""' in mirror.target.process.output(), 30, "the stored proof")
+    source.replace(t=Log(start=9).add(b"y", at=9))
+    mirror.partition("t", "unchecked", high_watermark=10)
+
+
 def test_a_failed_copy_is_not_compacted_until_it_stops(context):
     def is_paused():
         return moldau_json(mirror.target, "topic describe t --holds")[0]["partitions"][0]["hold"] == "cleanup_paused"
