@@ -66,6 +66,13 @@ bool CleanElection::lacks_witness() const {
          });
 }
 
+// A replica that is no member may have fallen behind after the time of an old copy, and would then agree with it.
+bool CleanElection::lacks_member_as_witness() const {
+  return complete_->log().unconfirmed && std::ranges::none_of(replicas_, [&](const ComparedReplica& r) {
+           return &r != complete_ && r.report && r.kept_log && r.member;
+         });
+}
+
 // With slack, a member may lag, so it confirms nothing. The reports must still suffice if one unconfirmed log is an old copy.
 bool CleanElection::lacks_spare_member() const {
   int reports = 0;
@@ -99,8 +106,11 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
     const bool is_arriving = is_present && partition_.in_conflict.contains(r.id);
     const bool brings_more = (doubts_claim || (awaits_active && is_present && r.broker->fenced)) &&
                              r.report && candidate_->log().is_behind(r.log());
+    const bool may_refute = r.member && doubts_claim &&
+                            (is_present || waited < view_.options.session_timeout) &&
+                            lacks_member_as_witness();
     if (r.report ? (r.support > candidate_->support || brings_more) && is_as_complete(r)
-                 : accuses || awaits_absent || (awaits_members && r.member) ||
+                 : accuses || may_refute || awaits_absent || (awaits_members && r.member) ||
                        (awaits_active && (r.electable || is_arriving)))
       awaited.push_back(&r);
   }

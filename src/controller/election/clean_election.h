@@ -31,6 +31,7 @@ class CleanElection {
   bool is_as_complete(const ComparedReplica& replica) const;
   bool relies_on_claim() const;
   bool lacks_witness() const;
+  bool lacks_member_as_witness() const;
   bool lacks_spare_member() const;
 
   const ControllerView& view_;
