@@ -281,8 +281,10 @@ TEST(PartitionDriver, a_new_replica_reports_its_end_only_after_a_flush_that_succ
     });
     return error;
   };
-  b.disk().inject(
-      {.path_part = "leader-epoch-checkpoint", .times = sim::kSticky, .error = io::IoError::Kind::kNoSpace});
+  b.disk().inject({.call = sim::DiskCall::kSyncDir,
+                   .path_part = "/t-0",
+                   .times = sim::kSticky,
+                   .error = io::IoError::Kind::kTooMany});
   ASSERT_EQ(fetch(), ErrorCode::kKafkaStorageError);
   EXPECT_EQ(fetch(), ErrorCode::kKafkaStorageError);
   b.disk().clear_faults();
