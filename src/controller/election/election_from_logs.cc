@@ -31,9 +31,7 @@ class ElectionFromLogs {
 
   bool run() {
     const bool settles = elects_from_logs(view_.image, partition());
-    if (settles)
-      for (const ComparedReplica& replica : compare_replicas(view_, which_, partition()))
-        if (replica.refuted) evict(replica.id);
+    if (settles) evict_unproven();
     const std::optional<Elected> winner = settles ? winner_by_all_logs() : winner_with_other_releases();
     const ReplicaList dissenting = winner && settles ? dissenters(winner->leader) : ReplicaList();
     if (winner && settles && !winner->unclean) evict_differing(winner->leader, dissenting);
@@ -63,6 +61,14 @@ class ElectionFromLogs {
     target.isr = partition().isr.without(id);
     target.unclean_shutdown = id;
     changes_.apply(topic_, target);
+  }
+
+  // A log in a directory with another id can win no clean election. Once all have reported, it must not block the others.
+  void evict_unproven() {
+    const std::vector<ComparedReplica> replicas = compare_replicas(view_, which_, partition());
+    const bool has_all = std::ranges::all_of(replicas, [](const auto& r) { return r.report != nullptr; });
+    for (const ComparedReplica& replica : replicas)
+      if (replica.refuted || (has_all && !replica.kept_log)) evict(replica.id);
   }
 
   // A member that is not in line with the winner must not be elected later.

@@ -173,3 +173,20 @@ def test_health_says_how_to_unregister_a_retired_older_controller(context):
     unmount(disk)
     broker.start()
     expect_offline(cluster, "orders")
+
+
+def test_the_last_leader_returns_with_a_recreated_meta_properties(context):
+    cluster = new_cluster(context, 3).start()
+    leader, crashed, lagging = (cluster.brokers[number] for number in (1, 2, 3))
+    acknowledged = filled_topic(cluster, "orders", [1, 2, 3])
+    lagging.stop()
+    acknowledged += write_many(leader, "orders")
+    crashed.kill9()
+    crashed.make_crash_unclean()
+    cluster.in_sync("orders", 1)
+    leader.stop()
+    identity = leader.data / "meta.properties"
+    identity.write_text(re.sub(r"directory\.id=.*\n", "", identity.read_text()))
+    for broker in (leader, crashed, lagging):
+        broker.start()
+    expect_served(cluster, "orders", acknowledged)
