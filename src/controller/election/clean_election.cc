@@ -60,17 +60,16 @@ bool CleanElection::relies_on_claim() const {
 }
 
 // A replica that lacks even the records that the claimant knows as committed had fallen behind, and confirms nothing.
-bool CleanElection::lacks_witness() const {
-  return complete_->log().unconfirmed && std::ranges::none_of(replicas_, [&](const ComparedReplica& r) {
-           return &r != complete_ && r.report && r.kept_log && (r.member || r.log().keeps(complete_->log()));
-         });
-}
-
-// A replica that is no member may have fallen behind after the time of an old copy, and would then agree with it.
-bool CleanElection::lacks_member_as_witness() const {
-  return complete_->log().unconfirmed && std::ranges::none_of(replicas_, [&](const ComparedReplica& r) {
-           return &r != complete_ && r.report && r.kept_log && r.member;
-         });
+// Any other that is no member may have fallen behind after the time of an old copy, and would then agree with it.
+CleanElection::Confirmation CleanElection::confirmation() const {
+  if (!complete_->log().unconfirmed) return Confirmation::kFull;
+  Confirmation found = Confirmation::kNone;
+  for (const ComparedReplica& r : replicas_) {
+    if (&r == complete_ || !r.report || !r.kept_log) continue;
+    if (r.member) return Confirmation::kFull;
+    if (r.log().keeps(complete_->log())) found = Confirmation::kWeak;
+  }
+  return found;
 }
 
 // With slack, a member may lag, so it confirms nothing. The reports must still suffice if one unconfirmed log is an old copy.
@@ -93,7 +92,8 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
   const Duration waited = now - complete_->report->since;
   const bool awaits_active =
       waited < view_.options.session_timeout && (relies_on_claim() || !partition_.in_conflict.empty());
-  const bool awaits_absent = waited < view_.options.unclean_recovery_timeout && lacks_witness();
+  const bool awaits_absent =
+      waited < view_.options.unclean_recovery_timeout && confirmation() == Confirmation::kNone;
   const bool awaits_members = waited < view_.options.unclean_recovery_timeout && lacks_spare_member();
   // A longer log does not confirm a claim, even if its broker is stopping.
   const bool doubts_claim = waited < view_.options.unclean_recovery_timeout && complete_->log().unconfirmed;
@@ -108,7 +108,7 @@ std::vector<const ComparedReplica*> CleanElection::awaited(Instant now) const {
                              r.report && candidate_->log().is_behind(r.log());
     const bool may_refute = r.member && doubts_claim &&
                             (is_present || waited < view_.options.session_timeout) &&
-                            lacks_member_as_witness();
+                            confirmation() != Confirmation::kFull;
     if (r.report ? (r.support > candidate_->support || brings_more) && is_as_complete(r)
                  : accuses || may_refute || awaits_absent || (awaits_members && r.member) ||
                        (awaits_active && (r.electable || is_arriving)))

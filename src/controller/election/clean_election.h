@@ -26,12 +26,13 @@ class CleanElection {
   std::vector<const ComparedReplica*> awaited(Instant now) const;
 
  private:
+  enum class Confirmation : uint8_t { kNone, kWeak, kFull };  // of the complete replica's log end
+
   bool is_better(const ComparedReplica& a, const ComparedReplica& b,
                  const std::function<bool(BrokerId)>& avoided) const;
   bool is_as_complete(const ComparedReplica& replica) const;
   bool relies_on_claim() const;
-  bool lacks_witness() const;
-  bool lacks_member_as_witness() const;
+  Confirmation confirmation() const;
   bool lacks_spare_member() const;
 
   const ControllerView& view_;
