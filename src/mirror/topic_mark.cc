@@ -13,6 +13,11 @@ namespace {
 
 constexpr std::array<std::string_view, 4> kStateNames = {"MIRRORING", "PAUSED", "STOPPING", "STOPPED"};
 
+std::string_view stored_text(const ConfigValues& configs, PartitionKey key, PartitionId partition) {
+  const std::string* value = configs.find(key_of(key, partition));
+  return value ? *value : std::string_view();
+}
+
 int64_t stored_number(std::string_view text) {
   return config::parse_integer(text).value_or(0);
 }
@@ -60,13 +65,11 @@ std::string TopicMark::text() const {
 }
 
 std::string_view TopicMark::failure(PartitionId partition) const {
-  const std::string* value = configs.find(key_of(PartitionKey::kFailure, partition));
-  return value ? *value : std::string_view();
+  return stored_text(configs, PartitionKey::kFailure, partition);
 }
 
 std::string_view TopicMark::divergence(PartitionId partition) const {
-  const std::string* value = configs.find(key_of(PartitionKey::kDivergence, partition));
-  return value ? *value : std::string_view();
+  return stored_text(configs, PartitionKey::kDivergence, partition);
 }
 
 std::optional<Seal> TopicMark::seal(PartitionId partition) const {
