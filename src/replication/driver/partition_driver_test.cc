@@ -287,8 +287,15 @@ TEST(PartitionDriver, a_new_replica_reports_its_end_only_after_a_flush_that_succ
                    .error = io::IoError::Kind::kTooMany});
   ASSERT_EQ(fetch(), ErrorCode::kKafkaStorageError);
   EXPECT_EQ(fetch(), ErrorCode::kKafkaStorageError);
+  std::optional<Offset> told;  // as to a new leader
+  b.node().post([&] {
+    b.partition("t")->follower().durable_position(LeaderEpoch(0), [&](auto f) { told = f.position.end; });
+  });
+  b.world().run_for(3s);
+  EXPECT_FALSE(told);
   b.disk().clear_faults();
   EXPECT_EQ(fetch(), ErrorCode::kNone);
+  EXPECT_EQ(told, Offset(1));
   EXPECT_EQ(b.partition("t")->log().synced_end(), Offset(1));
 }
 

@@ -63,8 +63,7 @@ void PartitionFollower::durable_position(LeaderEpoch epoch, Done done) {
       role_.high_watermark() < log().log_end()) {  // NoTailAfterAbsence
     return cut(truncation_to(role_.high_watermark()), std::move(done));
   }
-  if (!owner_.must_flush_first() && has_unflushed_copy()) return flush_copy(epoch, false, std::move(done));
-  if (!owner_.must_flush_first()) return done({.position = position()});
+  if (!owner_.must_flush_first() && !has_unflushed_copy()) return done({.position = position()});
   when_flushed_ = [this, epoch, done = std::move(done)]() mutable {
     durable_position(epoch, std::move(done));
   };
