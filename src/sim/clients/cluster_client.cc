@@ -25,7 +25,10 @@ void ClusterClient::open(const io::Endpoint& to, void (ClusterClient::*next)()) 
   const uint64_t attempt = ++attempt_;
   at_ = to;
   timer_ = world_.lane.after(std::chrono::seconds(3), [weak = weak_from_this(), attempt] {
-    if (const auto self = weak.lock(); self && attempt == self->attempt_ && !self->connection_) self->lose();
+    const auto self = weak.lock();
+    if (!self || attempt != self->attempt_ || self->connection_) return;
+    self->silent_ = self->at_;
+    self->lose();
   });
   KafkaConnection::open(
       world_.runtime, world_.lane, to,
