@@ -73,9 +73,13 @@ ReplicaList LogEndReports::conflicts(const TopicPartition& which) const {
 
 void LogEndReports::note(const TopicPartition& which, const PartitionRegistration& partition) {
   if (partition.awaits_log_ends() || (!partition.has_leader() && rounds_.contains(which))) due_.insert(which);
-  if (const auto round = rounds_.find(which);
-      round != rounds_.end() && round->second.leader_epoch != partition.leader_epoch)
-    rounds_.erase(round);
+  const auto found = rounds_.find(which);
+  if (found == rounds_.end() || found->second.leader_epoch == partition.leader_epoch) return;
+  // A reassignment raises the epoch without changing a log. A series of them must not postpone the election.
+  Round& round = found->second;
+  round.leader_epoch = partition.leader_epoch;
+  std::erase_if(round.reports, [&](const Report& old) { return !partition.replicas.contains(old.broker); });
+  if (partition.has_leader() || round.reports.empty()) rounds_.erase(found);
 }
 
 void LogEndReports::forget_topic(const Uuid& topic_id) {

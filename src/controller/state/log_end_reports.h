@@ -26,15 +26,15 @@ class LogEndReports {
   // From a heartbeat of the registered incarnation. Ignores reports of other leader epochs, and those of a broker that
   // wants to stay fenced: it may still have to report a lost log.
   void add(const ClusterImage& image, const protocol::BrokerHeartbeatRequest& heartbeat, Instant now);
-  // Call for every change of a partition. Its reports end with its leader epoch.
+  // Call for every change of a partition. Its reports end when it gets a leader.
   void note(const TopicPartition& which, const PartitionRegistration& partition);
   void forget_topic(const Uuid& topic_id);
 
-  // The report of the replica's registered incarnation in the partition's leader epoch.
+  // The report of the replica's registered incarnation since the partition lost its leader.
   const Report* find(const ClusterImage& image, const TopicPartition& which, BrokerId replica) const;
   std::optional<Offset> log_end(const ClusterImage& image, const TopicPartition& which,
                                 BrokerId member) const;
-  // When the first report of that leader epoch arrived.
+  // When the first of those reports arrived.
   std::optional<Instant> first_report(const TopicPartition& which) const;
 
   // Replicas with records that the present leader must not lack.
