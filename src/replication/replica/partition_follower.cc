@@ -162,7 +162,7 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return reject(fetched.offset, "the first batch has a later leader epoch than the leader",
                   std::move(done));
   follow_offsets(fetched);
-  if (completes_copy(fetched)) return flush_copy(fetched.epoch, true, std::move(done));
+  if (completes_copy(fetched)) return flush_copy(fetched.epoch, std::move(done));
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
   owner_.sync([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
@@ -183,11 +183,11 @@ bool PartitionFollower::has_unflushed_copy() const {
 }
 
 // A complete copy is flushed only once in a leader epoch, so that a slow disk still catches up.
-void PartitionFollower::flush_copy(LeaderEpoch epoch, bool is_complete, Done done) {
-  owner_.flush([this, epoch, is_complete, done = std::move(done)](const Status& flushed) mutable {
+void PartitionFollower::flush_copy(LeaderEpoch epoch, Done done) {
+  owner_.flush([this, epoch, done = std::move(done)](const Status& flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
     if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    if (is_complete) flushed_copy_in_ = epoch;
+    flushed_copy_in_ = epoch;
     done(followed());
   });
 }

@@ -56,7 +56,7 @@ class PartitionFollower {
   Log& log() const { return owner_.log(); }
   Followed followed() const;
   bool completes_copy(const Fetched& fetched) const;
-  void flush_copy(LeaderEpoch epoch, bool is_complete, Done done);
+  void flush_copy(LeaderEpoch epoch, Done done);
   void follow_offsets(const Fetched& fetched);
   void advance_log_start(Offset start);
   Followed refuse_for_space(const Fetched& fetched);
