@@ -166,7 +166,10 @@ void LogRepair::mark_stale(const DamagedRange& range, const Patch& patch, bool e
   damage_.set_bad_indexes(range.segment, true);  // its timestamps may have been read from the damaged bytes
   if (exact && !doubted) return;
   const bool may_differ = !patch.fetched || log_.options.cleanup_compact || log_.segments.cleaned_to();
-  if (patch.transactional && (doubted || may_differ))
+  // An abort that stays listed without its marker would also cover the producer's later transactions.
+  const bool may_drop_abort = patch.fetched && !exact && may_differ &&
+                              log_.segments[log_.segments.floor(range.segment)].aborted.sum() != 0;
+  if (may_drop_abort || (patch.transactional && (doubted || may_differ)))
     damage_.add_doubt({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),
                        patch.fetched ? patch.first : kBeyondAnyOffset});
   // Without ever compacting, this log may have copied compacted batches, and now get aborted ones back.

@@ -674,6 +674,19 @@ TEST(LogRepairTest, ACompactedCopyLeavesAGapAndMakesTheLogDirty) {
   EXPECT_EQ(test::bytes_of(h.read(14)->range), h.batches[15].bytes);
 }
 
+TEST(LogRepairTest, AnAbortThatTheCopyHasCompactedAwayIsNoLongerListed) {
+  HarmedLog h;
+  h.how.cleaned_to = h.batches[30].base;
+  h.remove_manifest_mark();
+  ASSERT_TRUE(h.open(h.end));
+  for (size_t i = 10; i <= 13; ++i) h.flip(i);
+  h.scrub();
+  ASSERT_TRUE(h.detached([&](Log& l) { return replace_damaged(l, Offset(0), h.end, {}, h.now); }));
+  const auto found = h.read(10, 1, true);
+  ASSERT_TRUE(found);
+  EXPECT_TRUE(found->aborted.empty());
+}
+
 // Damage whose repair writes in place, appends, and copies the segment.
 void harm_for_sweep(HarmedLog& h) {
   h.flip(34);
