@@ -35,6 +35,7 @@ health::ClusterState cluster_state_of(const ClusterImage& image, health::QuorumV
       state.partitions.push_back({name, index.value, p.leader.value, p.replicas.to_vector(),
                                   p.isr.to_vector(), p.adding_replicas.to_vector(),
                                   p.removing_replicas.to_vector(), min_isr, acks > 0 ? acks : -1});
+      state.partitions.back().has_eligible = !p.elr.empty();
       for (const int32_t replica : p.replicas.raw()) {
         const BrokerRegistration* broker = image.broker(BrokerId(replica));
         if (broker && !broker->has_online_dir(p.directory_of(broker->id)))

@@ -34,12 +34,14 @@ struct SurveyedPartition {
   int64_t min_insync_replicas = 1;
   int64_t quorum_required_acks = -1;  // -1: off
   std::vector<int32_t> offline = {};  // replicas; on a broker that is up, the cause is the log directory
+  bool has_eligible = false;  // the ELR is not empty; a client asks only where min_isr() may depend on it
 
   // The ISR size below which acks=all fails.
   int64_t min_isr() const {
     const auto is_absent = [&](int32_t id) { return std::ranges::count(isr, id) == 0; };
-    const bool lacks_only_new_replicas = offline.empty() && std::ranges::count_if(replicas, is_absent) ==
-                                                                std::ranges::count_if(adding, is_absent);
+    const bool lacks_only_new_replicas =
+        !has_eligible && offline.empty() &&
+        std::ranges::count_if(replicas, is_absent) == std::ranges::count_if(adding, is_absent);
     return std::min<int64_t>(std::max(min_insync_replicas, quorum_required_acks),
                              std::ssize(lacks_only_new_replicas ? isr : replicas));
   }

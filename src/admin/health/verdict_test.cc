@@ -87,6 +87,14 @@ TEST(Health, PlaceholdersAndAddedReplicasAreNoFault) {
   EXPECT_EQ(health_of(moving), Kinds{});
 }
 
+TEST(Health, AnAddedReplicaRaisesTheMinIsrOnceItIsEligible) {
+  SurveyedPartition growing = partition({1, 2, 3}, {1});
+  growing.adding = {2, 3};
+  EXPECT_EQ(health_of(growing), Kinds{});
+  growing.has_eligible = true;
+  EXPECT_EQ(health_of(growing), Kinds{"under_min_isr"});
+}
+
 TEST(Health, NodesThatAreNotUpAreReasons) {
   ClusterState state = cluster_with({});
   state.quorum.members[2].caught_up = false;

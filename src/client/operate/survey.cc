@@ -12,6 +12,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/describe_quorum.h"
+#include "protocol/messages/describe_topic_partitions.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::client {
@@ -77,6 +78,7 @@ class StateReader {
     if (has_authorizer()) TRY(refuse_hidden_topics());
     TRY(read_reassignments());
     TRY(read_min_isr());
+    read_eligible_replicas();
     return std::move(state_);
   }
 
@@ -212,6 +214,26 @@ class StateReader {
       }
     }
     return {};
+  }
+
+  // Without a response, the stricter min ISR stands.
+  void read_eligible_replicas() {
+    bool responds = true;
+    for (health::SurveyedPartition& p : state_.partitions) {
+      p.has_eligible =
+          !p.adding.empty() && std::ssize(p.isr) < std::max(p.min_insync_replicas, p.quorum_required_acks);
+      if (!p.has_eligible || !responds) continue;
+      protocol::DescribeTopicPartitionsRequest request;
+      request.topics.emplace_back().name = p.topic;
+      request.response_partition_limit = 1;
+      request.cursor = {p.topic, p.index};
+      const auto reply = cluster_.ask_broker(broker_, request);
+      responds = reply.has_value();
+      if (!responds) continue;
+      for (const auto& topic : (*reply)->topics)
+        for (const auto& found : topic.partitions)
+          p.has_eligible = found.eligible_leader_replicas && !found.eligible_leader_replicas->empty();
+    }
   }
 
   Cluster& cluster_;

@@ -24,6 +24,7 @@ def test_an_only_replica_is_writable_while_it_moves(context):
     wait_until_copying(cluster.brokers[2], "orders", acknowledged)
     acknowledged += write_many(cluster.brokers[1], "orders")
     assert [int(value) for name, value in metrics(cluster.brokers[1]).items() if "underminisrpartitioncount" in name] == [0]
+    assert moldau(cluster, "cluster", "health", check=False).returncode == 0
     end_throttle(cluster.brokers[2], "orders")
     moldau(cluster, "reassign", "wait")
     expect_served(cluster, "orders", acknowledged)
