@@ -48,6 +48,8 @@ class LogRepair {
   void mark_stale(const DamagedRange& range, const Patch& patch, bool exact);
   void amend_epochs(const Patch& patch);
   io::IoStatus swap_in(const DamagedRange& range, const Patch& patch, const SegmentSplice& splice);
+  void unlist_aborts(size_t index, const Patch& patch);
+  io::IoStatus write_transactions(Segment& segment, const std::vector<TxnEntry>& entries);
   io::IoStatus relist(const ListedSegment& segment);
   io::IoStatus keep_aside(const DamagedRange& range);
   io::IoStatus find_markers(const DamagedRange& range, std::map<Offset, LostMarkers::Marker>& markers);
@@ -166,10 +168,7 @@ void LogRepair::mark_stale(const DamagedRange& range, const Patch& patch, bool e
   damage_.set_bad_indexes(range.segment, true);  // its timestamps may have been read from the damaged bytes
   if (exact && !doubted) return;
   const bool may_differ = !patch.fetched || log_.options.cleanup_compact || log_.segments.cleaned_to();
-  // An abort that stays listed without its marker would also cover the producer's later transactions.
-  const bool may_drop_abort = patch.fetched && !exact && may_differ &&
-                              log_.segments[log_.segments.floor(range.segment)].aborted.sum() != 0;
-  if (may_drop_abort || (patch.transactional && (doubted || may_differ)))
+  if (patch.transactional && (doubted || may_differ))
     damage_.add_doubt({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),
                        patch.fetched ? patch.first : kBeyondAnyOffset});
   // Without ever compacting, this log may have copied compacted batches, and now get aborted ones back.
@@ -206,6 +205,32 @@ Status LogRepair::apply(const DamagedRange& range, const Patch& patch) {
   return splice.in_place() ? Status() : checked(rebuild_lookups(index));
 }
 
+// An abort that stays listed without its marker would also cover the producer's later transactions.
+void LogRepair::unlist_aborts(size_t index, const Patch& patch) {
+  Segment& segment = log_.segments[index];
+  if (segment.aborted.sum() == 0) return;
+  const auto is_gone = [&](const TxnEntry& entry) {
+    return entry.txn.last_offset >= patch.first && entry.txn.last_offset < patch.end;
+  };
+  auto entries = read_txn_index(log_.files.disk(), LogExaminer::view(log_, index));
+  const bool is_intact = entries && AbortedBounds::of(*entries).sum() == segment.aborted.sum();
+  if (!is_intact || (std::erase_if(*entries, is_gone) > 0 && !write_transactions(segment, *entries)))
+    damage_.add_doubt({segment.base, log_.segments.end_of(index), Offset(0)});
+}
+
+io::IoStatus LogRepair::write_transactions(Segment& segment, const std::vector<TxnEntry>& entries) {
+  segment.files.reset();
+  segment.revision = log_.segments.next_layout();
+  if (!entries.empty()) {
+    TRY(log_.files.disk().replace(path(segment.base, kTxnIndexSuffix), as_bytes(bytes_of_entries(entries))));
+  } else {
+    TRY(log_.files.disk().remove_all(path(segment.base, kTxnIndexSuffix)));
+  }
+  segment.txn_entries = static_cast<int32_t>(entries.size());
+  segment.aborted = AbortedBounds::of(entries);
+  return {};
+}
+
 io::IoStatus LogRepair::relist(const ListedSegment& segment) {
   return log_.manifest->apply([&](LogManifest& manifest) { manifest.merge(segment, segment.base + 1); });
 }
@@ -240,6 +265,7 @@ io::IoStatus LogRepair::swap_in(const DamagedRange& range, const Patch& patch, c
     if (patch.end < old.end) keep(patch.end, old.end, splice.end, old.end_byte);
   }
   damage_.set_ranges(segment.base, left);
+  if (!patch.transactional) unlist_aborts(log_.segments.floor(segment.base), patch);
   return log_.files.disk().sync_dir(log_.files.directory());
 }
 
@@ -377,15 +403,7 @@ io::IoStatus LogRepair::rebuild_transactions(size_t index) {
   std::vector<TxnEntry> entries;
   entries.reserve(aborted.size());
   for (const AbortedTransaction& txn : aborted) entries.push_back({txn});
-  segment.files.reset();
-  segment.revision = log_.segments.next_layout();
-  if (!entries.empty()) {
-    TRY(log_.files.disk().replace(path(segment.base, kTxnIndexSuffix), as_bytes(bytes_of_entries(entries))));
-  } else {
-    TRY(log_.files.disk().remove_all(path(segment.base, kTxnIndexSuffix)));
-  }
-  segment.txn_entries = static_cast<int32_t>(entries.size());
-  segment.aborted = AbortedBounds::of(entries);
+  TRY(write_transactions(segment, entries));
   return relist(log_.segments.listed(index));
 }
 

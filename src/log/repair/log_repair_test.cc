@@ -687,6 +687,29 @@ TEST(LogRepairTest, AnAbortThatTheCopyHasCompactedAwayIsNoLongerListed) {
   EXPECT_TRUE(found->aborted.empty());
 }
 
+TEST(LogRepairTest, AnAbortThatIsSkippedWithAllItsRecordsIsNoLongerListed) {
+  HarmedLog h;
+  for (size_t i = 10; i <= 13; ++i) h.flip(i);
+  h.scrub();
+  ASSERT_TRUE(h.detached([&](Log& l) { return skip_damaged(l, Offset(0), h.end, h.now); }));
+  const auto found = h.read(10, 1, true);
+  ASSERT_TRUE(found);
+  EXPECT_TRUE(found->aborted.empty());
+}
+
+TEST(LogRepairTest, AGapFromACompactedCopyPutsNoTransactionInDoubt) {
+  HarmedLog h;
+  h.how.cleaned_to = h.batches[30].base;
+  h.remove_manifest_mark();
+  ASSERT_TRUE(h.open(h.end));
+  for (const size_t batch : {20, 21, 25}) h.flip(batch);
+  h.scrub();
+  ASSERT_TRUE(h.detached([&](Log& l) { return replace_damaged(l, h.batches[25].base, h.end, {}, h.now); }));
+  EXPECT_TRUE(h.read(28, 1, true));
+  ASSERT_TRUE(h.detached([&](Log& l) { return skip_damaged(l, Offset(0), h.end, h.now); }));
+  h.expect_outcomes();
+}
+
 TEST(LogRepairTest, BatchesWhoseSyncHasFailedAreWrittenAgainBeforeTheyCount) {
   HarmedLog h;
   h.flip(14);
