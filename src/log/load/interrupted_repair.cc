@@ -32,8 +32,10 @@ io::IoStatus rewrite_repaired_batches(const LogParts& log, size_t index) {
 io::IoStatus sync_interrupted_repairs(const LogParts& log) {
   for (size_t i = 0; i + 1 < log.segments.count(); ++i) {
     const Offset base = log.segments[i].base;
-    if (log.damage.bad_indexes().contains(base) && !log.damage.in_segment(base).empty())
-      TRY(rewrite_repaired_batches(log, i));
+    if (!log.damage.bad_indexes().contains(base) || log.damage.in_segment(base).empty()) continue;
+    // Only a loaded log's retention can free a full disk. The scrubber finds damage that returns.
+    io::IoStatus done = rewrite_repaired_batches(log, i);
+    if (!done && done.error().kind != io::IoError::Kind::kNoSpace) return done;
   }
   return {};
 }

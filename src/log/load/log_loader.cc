@@ -94,7 +94,7 @@ io::IoStatus LogLoader::load_files() {
   if (manifest_lost_) TRY(listed_.restore_absent(mark, known_end_));
   if (found == ManifestFile::Found::kUnmarked)
     TRY(keep_log_start(std::max(deleted_below, older.deleted_below)));
-  if (!how_.clean_shutdown) TRY(sync_interrupted_repairs(log_));
+  TRY(sync_interrupted_repairs(log_));
   TRY(listed_.check_closed(removed_));
   // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
   if (how_.never_compacted) contiguous_from_ = how_.recovery_point.value_or(Offset(0));
