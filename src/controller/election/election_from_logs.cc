@@ -63,10 +63,15 @@ class ElectionFromLogs {
     changes_.apply(topic_, target);
   }
 
-  // A log in a directory with another id can win no clean election. Once all have reported, it must not block the others.
+  // A log in a directory with another id can win no clean election. It must not block the others once all have reported,
+  // unless a high watermark shows that the former directory has more.
   void evict_unproven() {
     const std::vector<ComparedReplica> replicas = compare_replicas(view_, which_, partition());
-    const bool has_all = std::ranges::all_of(replicas, [](const auto& r) { return r.report != nullptr; });
+    Offset end(0);
+    for (const ComparedReplica& replica : replicas)
+      if (replica.report) end = std::max(end, replica.log().end);
+    const bool has_all =
+        std::ranges::all_of(replicas, [&](const auto& r) { return r.report && r.log().committed <= end; });
     for (const ComparedReplica& replica : replicas)
       if (replica.refuted || (has_all && !replica.kept_log)) evict(replica.id);
   }
