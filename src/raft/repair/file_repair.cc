@@ -126,8 +126,8 @@ ports::Damage surveyed_damage(const FileSurvey& survey) {
 io::IoStatus preserve_lost_end(io::FileSystem& files, const std::string& directory,
                                const FileSurvey& survey) {
   TRY_ASSIGN(const FlushedEnd stored, FlushedEnd::open(files, directory));
-  (void)stored.sync();
-  if (stored.get() != survey.flushed_end) TRY(replace_flushed_end(files, directory, survey.flushed_end));
+  if (!stored.sync() || stored.get() != survey.flushed_end)
+    TRY(replace_flushed_end(files, directory, survey.flushed_end));
   return write_salvage(files, directory, std::span(survey.batches).subspan(survey.usable));
 }
 

@@ -216,6 +216,29 @@ Offset synced_flushed_end(DamagedQuorum& q, int number) {
   return read_flushed_end(*disk, raft_directory("/data")).value().value_or(OffsetAndEpoch{}).offset;
 }
 
+TEST(MetadataRepairTest, TheLostEndIsDurableAlthoughItsFirstSyncFails) {
+  for (uint64_t seed = 1; seed <= 8; ++seed) {
+    std::optional<Offset> at_truncation;
+    DamagedQuorum q(seed, 3);
+    q.crash_all(sim::Crash::kProcessKill);
+    const Offset flushed = synced_flushed_end(q, 1);
+    auto& disk = q.node(1).disk();
+    const std::string path = q.files(1, kFlushedEndFile).at(0), content = disk.read_whole(path).value();
+    ASSERT_TRUE(disk.replace(path, as_bytes(std::string(content.size(), '\0'))));
+    ASSERT_TRUE(disk.open(path, io::OpenMode::kReadWrite).value()->write_at(0, as_bytes(content)));
+    const auto last = q.batches(1).back();
+    q.flip(1, last);
+    disk.inject({.call = sim::DiskCall::kSync, .path_part = path});
+    disk.observe([&](sim::DiskCall call, const std::string& file) {
+      if (call == sim::DiskCall::kTruncate && file == last.path && !at_truncation)
+        at_truncation = synced_flushed_end(q, 1);
+    });
+    q.world().start(q.node(1));
+    EXPECT_TRUE(q.world().run_until([&] { return at_truncation.has_value(); }, 5s));
+    EXPECT_EQ(at_truncation, flushed);
+  }
+}
+
 TEST(MetadataRepairTest, ATruncationLowersTheFlushedEndNoFurtherThanTheLog) {
   DamagedQuorum q(2, 3);
   const int old = q.leader();
