@@ -117,11 +117,11 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
     return true;
   const int64_t next_position = waiting_.empty() ? end_position_ : waiting_[0].position;
   const bool before_damage = next_position > batch.end_position();
-  // A zeroed sector that ends in the base offset lowers it. Between gaps, only a successor that adjoins can rule that out.
+  // A zeroed sector that ends in the base offset lowers it. Between gaps, only a near successor can rule that out.
   const Offset successor = waiting_.empty() ? rules_.end : waiting_[0].frame.base_offset;
   if (after_damage && batch.position % kSectorBytes > kSectorBytes - int64_t{kBatchOverhead} &&
       successor != kBeyondAnyOffset && frame.next_offset() < successor &&
-      (!(dense && before_damage) || may_have_zeroed_offset(batch, successor)))
+      ((dense && !before_damage) || may_have_zeroed_offset(batch, successor)))
     return true;
   if (dense && jumps && before_damage && !after_damage) return true;
   if (waiting_.empty())

@@ -90,6 +90,19 @@ TEST(BatchJudge, DistrustsABaseOffsetThatAZeroedSectorHasLowered) {
   EXPECT_EQ(judge.ranges().front().end, Offset(5000));
 }
 
+TEST(BatchJudge, KeepsABatchBeforeAGapThatNoZeroedSectorExplains) {
+  BatchJudge judge({.base = Offset(0), .end = Offset(26)}, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}, .position = 505};
+  for (const int64_t offset : {22, 25}) {
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  ASSERT_EQ(judge.ranges().size(), 1U);
+  EXPECT_EQ(judge.ranges().front().end, Offset(22));
+}
+
 TEST(BatchJudge, KeepsABatchBetweenDamageUnlessItsOffsetMayBeZeroed) {
   for (const int64_t offset : {0, 71}) {
     BatchJudge judge({.base = Offset(0), .end = Offset(73), .compacted = false}, 0, {});
