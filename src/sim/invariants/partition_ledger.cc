@@ -30,8 +30,19 @@ bool PartitionLedger::is_unchanged(const ReplicaSight& sight, Partition& partiti
 bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& seen,
                            const SimFileSystem& disk) {
   Partition& partition = *seen;
-  if (!partition.has_log()) {  // it is being cut
-    if (const auto at = replicas_.find(broker); at != replicas_.end()) at->second.detached = true;
+  if (!partition.has_log()) {  // it is being cut or repaired
+    const auto at = replicas_.find(broker);
+    if (at == replicas_.end()) return false;
+    ReplicaSight& last = at->second;
+    last.detached = true;
+    // A leader still commits during a repair, and may crash before its log is back.
+    if (broker != victim_ && last.partition == &partition && partition.leads() &&
+        last.epoch == partition.leader()->epoch().value &&
+        partition.high_watermark().value > committed_end()) {
+      const int64_t checked = std::exchange(last.high_watermark, partition.high_watermark().value);
+      commit(broker, last, partition);
+      last.high_watermark = checked;
+    }
     return false;
   }
   ReplicaSight& sight = replicas_[broker];
