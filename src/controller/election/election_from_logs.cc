@@ -90,9 +90,16 @@ class ElectionFromLogs {
   std::optional<Elected> winner_by_all_logs() const {
     const PartitionTarget target = new_target();
     const CleanElection election(view_, which_, partition(), target.avoided());
-    if (election.candidate() && election.awaited(now_).empty())
-      return Elected{election.candidate()->id, false};
-    return unclean_winner(true);
+    if (!election.candidate()) return unclean_winner(true);
+    const Elected clean{election.candidate()->id, false};
+    const auto awaited = election.awaited(now_);
+    if (awaited.empty()) return clean;
+    // The configuration may end the wait for absent replicas. That is no reason to take their records when they return.
+    const std::optional<Elected> unclean = unclean_winner(true);
+    const bool only_ends_wait = consent_ == Consent::kConfigured && unclean &&
+                                unclean->leader == clean.leader && partition().in_conflict.empty() &&
+                                std::ranges::none_of(awaited, [](const auto* r) { return r->report; });
+    return only_ends_wait ? clean : unclean;
   }
 
   // The selectors elect the replicas that are known to be complete, unless the partition has slack.
