@@ -2,6 +2,7 @@
 #include <isa-l/crc.h>
 
 #include "log/removed/removed_batches_expiry.h"
+#include "log/repair/log_repair.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
 #include "log/testdata/log_fixture.h"
@@ -324,6 +325,41 @@ TEST_F(Recovery, EpochOfASmallerNumberAfterATruncation) {
   ASSERT_TRUE(open(Offset(1)));
   check();
   EXPECT_EQ(log->end_offset_for_epoch(LeaderEpoch(5))->epoch, LeaderEpoch(4));
+}
+
+TEST_F(Recovery, AnOldSnapshotRevivesNoTransactionThatCompactionHasRemoved) {
+  while (log->segment_count() < 3) ASSERT_TRUE(append({}));
+  const Offset old = log->segments()[1].base;
+  how.cleaned_to = log->active_base();
+  const Offset stable = log->log_end();
+  ASSERT_TRUE(append({.producer_id = 1, .producer_epoch = 0, .sequence = 0, .transactional = true}));
+  const Offset end = log->log_end();
+  ProducerEntry entry = *log->producers().find(ProducerId(1));
+  entry.transaction_start = Offset(1);
+  ProducerState before_compaction;
+  before_compaction.restore(ProducerId(2), entry, now);
+  ASSERT_TRUE(close());
+  write(offset_file_name(old, kSnapshotSuffix), format_producer_snapshot(before_compaction));
+  for (const Offset later : {*how.cleaned_to, end}) write(offset_file_name(later, kSnapshotSuffix), "x");
+  remove_manifest_mark();
+  ASSERT_TRUE(open(end, true));
+  EXPECT_EQ(log->last_stable_offset(end), stable);
+
+  log->damage().add_doubt({.from = old});
+  ASSERT_TRUE(detached([&](Log& l) { return repair_locally(l, now); }));
+  EXPECT_EQ(log->last_stable_offset(end), stable);
+}
+
+TEST_F(Recovery, ATransactionStaysOpenBelowTheStartOfACompactedLog) {
+  ASSERT_TRUE(append({.producer_id = 1, .producer_epoch = 0, .sequence = 0, .transactional = true}));
+  while (log->segment_count() < 2) ASSERT_TRUE(append({}));
+  const Offset start = log->active_base(), end = log->log_end();
+  ASSERT_TRUE(close());
+  ASSERT_TRUE(disk->remove(path(offset_file_name(Offset(0), kLogSuffix))));
+  remove_manifest_mark();
+  how.cleaned_to = start;
+  ASSERT_TRUE(open(end, true, start));
+  EXPECT_EQ(log->producers().first_undecided(), Offset(0));
 }
 
 TEST_F(Recovery, SnapshotsThatAreWrongAreRebuilt) {

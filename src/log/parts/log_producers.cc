@@ -71,10 +71,9 @@ io::IoStatus recall_batches(LogParts& log, Offset before) {
   return {};
 }
 
-}  // namespace
-
-io::IoStatus reload_producers(LogParts& log, Offset up_to, WallMs now_ms) {
-  TRY_ASSIGN(const auto snapshot, log.producers.restore(up_to, now_ms));
+// Starts with the last snapshot at or below `latest`. Returns the offset from which it has read the batches.
+io::IoResult<Offset> replay_producers(LogParts& log, Offset latest, Offset up_to, WallMs now_ms) {
+  TRY_ASSIGN(const auto snapshot, log.producers.restore(latest, now_ms));
   const Offset from = snapshot.value_or(log.segments.front().base);
   // A transaction may have begun in the remote part. While the log loads, only the manifest has its start offset.
   if (!snapshot && log.options.may_be_remote() &&
@@ -95,7 +94,28 @@ io::IoStatus reload_producers(LogParts& log, Offset up_to, WallMs now_ms) {
     };
     TRY(examiner.walk(i, {on_batch, on_range}));
   }
-  return {};
+  return from;
+}
+
+// Compaction does not pass an open transaction, but the log start offset does. A repair lowers `cleaned_to`.
+bool may_be_compacted_away(const LogParts& log, Offset transaction_start) {
+  const Offset start =
+      std::max({log.segments.front().base, log.segments.log_start(), log.manifest->log_start()});
+  return std::max(transaction_start, start) < log.segments.cleaned_to().value_or(Offset(0)) ||
+         (transaction_start >= start && log.damage.dirty_from() != kBeyondAnyOffset);
+}
+
+}  // namespace
+
+io::IoStatus reload_producers(LogParts& log, Offset up_to, WallMs now_ms) {
+  TRY_ASSIGN(Offset from, replay_producers(log, up_to, up_to, now_ms));
+  if (up_to != log.segments.end() || log.options.may_be_remote()) return {};
+  // An old snapshot can name a transaction whose records and marker compaction has removed since. Nothing would ever end it.
+  for (;;) {
+    const Offset open = log.producers.state().first_undecided().value_or(from);
+    if (open >= from || !may_be_compacted_away(log, open) || log.damage.doubt()) return {};
+    TRY_ASSIGN(from, replay_producers(log, open, up_to, now_ms));
+  }
 }
 
 }  // namespace moldau

@@ -56,6 +56,7 @@ class LogRepair {
   io::IoStatus rebuild_lookups(size_t index);
   io::IoStatus rebuild_transactions(size_t index);
   io::IoStatus rebuild_state(const StateDoubt& doubt);
+  io::IoStatus drop_compacted_transactions();
   std::string path(Offset base, std::string_view suffix) const { return log_.files.path(base, suffix); }
 
   LogParts& log_;
@@ -434,6 +435,20 @@ io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
   return {};
 }
 
+// A rebuild may have begun with an old snapshot: see reload_producers().
+io::IoStatus LogRepair::drop_compacted_transactions() {
+  if (!log_.producers.state().first_undecided() || !log_.segments.cleaned_to()) return {};
+  ProducerState live = log_.producers.state();
+  io::IoStatus reloaded = reload_producers(log_, log_.segments.end(), now_ms_);
+  if (reloaded && !damage_.doubt())
+    reloaded =
+        log_.producers.write_snapshot(log_.segments.end(), format_producer_snapshot(log_.producers.state()));
+  if (reloaded) return {};
+  log_.producers.state() = std::move(live);
+  damage_.add_doubt({.from = log_.segments.active().base});  // for another try
+  return reloaded;
+}
+
 Status LogRepair::restore_first_snapshot(Offset base, std::string_view snapshot) {
   if (!damage_.lacks_first_snapshot() || log_.segments.front().base != base) return {};
   TRY(prepare());
@@ -477,6 +492,7 @@ Status LogRepair::finish() {
     const io::IoStatus rebuilt = rebuild_state(doubt);
     if (damage_.doubt() || doubt.end != kBeyondAnyOffset) log_.producers.state() = std::move(live);
     TRY(checked(rebuilt));
+    if (!damage_.doubt() && doubt.end == kBeyondAnyOffset) TRY(checked(drop_compacted_transactions()));
   }
   return flush();
 }
