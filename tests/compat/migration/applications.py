@@ -44,6 +44,13 @@ class Applications:
         if self.queues:
             self.queues.wait_for([self.events("committed")[-1][2]])
 
+    def note_kafka_resigns(self, resigns):
+        flag = pathlib.Path(f"{self.file}.kafka")
+        if resigns:
+            flag.touch()
+        else:
+            flag.unlink(missing_ok=True)
+
     def open_transaction(self):
         self.holder.begin_transaction()
         for partition in range(PARTITIONS):

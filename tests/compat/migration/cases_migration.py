@@ -39,12 +39,15 @@ def replace_nodes(context, cluster, load, kind, version=None):
     for number, node in list(cluster.brokers.items()):
         load.open_transaction()
         operate(cluster, f"broker safe-to-stop {number} --wait")
+        load.note_kafka_resigns(node.kind == "kafka")
         node.stop()
+        load.note_kafka_resigns(False)
         cluster.brokers[number] = replacement_for(context, node, kind)
         cluster.brokers[number].version = version
         cluster.brokers[number].start()
         operate(cluster, "cluster health --wait")
         load.end_transaction(commit=number != 2)
+    load.note_kafka_resigns(kind == "kafka")
     operate(cluster, "elect preferred --all")
     groups = (*load.groups, "share", "streams") if load.queues else load.groups
     wait_until(lambda: group_types(cluster).items() >= {group: group for group in groups}.items(), 60,
