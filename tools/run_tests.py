@@ -21,6 +21,7 @@ CORES = len(os.sched_getaffinity(0))
 QUICK_WORKERS = min(3 * CORES, 16)  # most cases only wait
 SLOW_WORKERS = min(2 * CORES, 6)    # many start JVMs, which need CPU and up to 3 GB a case
 PART_LIMIT_S = 5400
+BACKGROUND_LIMIT_S = 3 * PART_LIMIT_S  # such a part may get hardly any CPU until the others have ended
 SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster|(Slow)?ForcedFeature)"
 # Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
 MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
@@ -59,8 +60,9 @@ class Run:
         has_report = command != list(part.command)
         print(f"== {part.name} (output in {log.relative_to(ROOT)})", flush=True)
         started = time.monotonic()
+        limit = BACKGROUND_LIMIT_S if nice else PART_LIMIT_S
         with open(log, "w") as output, showing(part.name, lambda: status_in(log)):
-            code = subprocess.run(["nice", "-n", str(nice), "timeout", "--foreground", "--kill-after=30", str(PART_LIMIT_S), *command],
+            code = subprocess.run(["nice", "-n", str(nice), "timeout", "--foreground", "--kill-after=30", str(limit), *command],
                                   cwd=ROOT, env={**os.environ, **part.environment}, stdin=subprocess.DEVNULL, stdout=output,
                                   stderr=subprocess.STDOUT).returncode
         results = read_junit(report)
@@ -107,7 +109,8 @@ def build(preset: str, *targets: str) -> Part:
 
 
 def ctest(name: str, preset: str, include: str = ".", exclude: Sequence[str] = (), environment: Mapping[str, str] | None = None) -> Part:
-    return Part(name, ["ctest", "--test-dir", str(BUILD / preset), "--parallel", str(CORES), "--timeout", "3600", "--output-on-failure",
+    limit = BACKGROUND_LIMIT_S if include == SIMULATION else 3600
+    return Part(name, ["ctest", "--test-dir", str(BUILD / preset), "--parallel", str(CORES), "--timeout", str(limit), "--output-on-failure",
                        "--output-junit", "{report}", "-R", include, "-E", "|".join(exclude) or "^$"], environment or {})
 
 
