@@ -49,7 +49,7 @@ void Dispatcher::handle(Request request, Responder responder) {
             std::move(responder));
   if (served && services_.audit) audit_if_changing(services_, call);
   std::optional<QuotaScope> quota_scope;
-  if (served && charged) quota_scope.emplace(services_, call);
+  if (served && charged) quota_scope.emplace(services_, call, route->access);
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));
   if (served && services_.authorization && !admit(services_, call, route->access)) return;
   if (served) return route->handler_(services_, std::move(call));

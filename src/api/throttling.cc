@@ -37,32 +37,20 @@ bool is_follower_fetch(const Call& call) {
          (request.replica_id >= 0 || request.replica_state.replica_id >= 0);
 }
 
-bool is_node_request(const Call& call) {
+bool is_node_request(const Call& call, AccessRule rule) {
   using enum protocol::ApiKey;
   switch (call.api().key) {
     case kFetch: return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
     case kAddPartitionsToTxn: return call.version() >= 4;
-    case kWriteTxnMarkers:
-    case kVote:
-    case kBeginQuorumEpoch:
-    case kEndQuorumEpoch:
-    case kFetchSnapshot:
-    case kUpdateRaftVoter:
-    case kAlterPartition:
-    case kEnvelope:
-    case kBrokerRegistration:
-    case kBrokerHeartbeat:
-    case kControllerRegistration:
-    case kAllocateProducerIds:
-    case kAssignReplicasToDirs: return true;
-    default: return false;
+    case kWriteTxnMarkers: return true;
+    default: return rule.on_cluster() == AclOperation::kClusterAction;
   }
 }
 
 // Nodes never throttle each other, even if a default quota matches them. The request in an Envelope is charged by itself.
-bool is_exempt_from_request_quota(const Services& services, const Call& call) {
+bool is_exempt_from_request_quota(const Services& services, const Call& call, AccessRule rule) {
   if (call.api().key == protocol::ApiKey::kProduce) return is_produce_without_acks(call);
-  return is_node_request(call) &&
+  return is_node_request(call, rule) &&
          Access(services, call).allows_on_cluster_quietly(AclOperation::kClusterAction);
 }
 
@@ -109,14 +97,15 @@ void charge_call(Call& call, QuotaType type, double amount, Charge charge, Insta
 
 }  // namespace
 
-QuotaScope::QuotaScope(const Services& services, Call& call) : began_(call.lane().clock().now()) {
+QuotaScope::QuotaScope(const Services& services, Call& call, AccessRule rule)
+    : began_(call.lane().clock().now()) {
   if (is_tier_request(services, call)) return;
   quota::NodeQuotas& quotas = *services.quotas;
   call.set_quotas(quotas);
   if (call.api().key == protocol::ApiKey::kProduce)
     charge_call(call, QuotaType::kProduce, static_cast<double>(call.frame().size()), Charge::kAlways, began_);
   const bool has_request_quota = quotas.max_burst(QuotaType::kRequest, quota_name_of(call)).has_value();
-  if (!has_request_quota || is_exempt_from_request_quota(services, call)) return;
+  if (!has_request_quota || is_exempt_from_request_quota(services, call, rule)) return;
   charge_call(call, QuotaType::kRequest, 0, Charge::kAlways, began_);
   timed_ = call.context();
 }

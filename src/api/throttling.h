@@ -5,6 +5,7 @@
 #pragma once
 #include <optional>
 
+#include "api/access_rule.h"
 #include "api/call.h"
 
 namespace moldau::api {
@@ -15,7 +16,7 @@ struct Services;
 // request quota. That time therefore delays the client's next request.
 class QuotaScope {
  public:
-  QuotaScope(const Services& services, Call& call);
+  QuotaScope(const Services& services, Call& call, AccessRule rule);
   ~QuotaScope();
   QuotaScope(const QuotaScope&) = delete;
   QuotaScope& operator=(const QuotaScope&) = delete;

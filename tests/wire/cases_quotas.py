@@ -224,6 +224,9 @@ def quota_passes_envelopes_and_spares_nodes(context):
                configs=[("min.insync.replicas", "2")])
         for _ in range(3):
             assert produced(first.call(*produce("t", 50_000), ""))
+        for _ in range(3):
+            second.call("ReadShareGroupStateSummary", 1, {"group_id": "g", "topics": []}, "node")
+        assert second.call(*METADATA, "node")["throttle_time_ms"] == 0, "no time was charged before"
 
 
 @case()
