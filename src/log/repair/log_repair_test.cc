@@ -243,6 +243,21 @@ TEST(LogRepairTest, VanishedAndShortenedFilesAreRefilled) {
       }
 }
 
+TEST(LogRepairTest, AppendsDoNotFollowTheActiveSegmentThatWasMovedAway) {
+  for (const bool replaced : {false, true}) {
+    HarmedLog h;
+    ASSERT_TRUE(h.disk->rename(h.file(30), h.file(30, ".log.1")));
+    if (replaced) ASSERT_TRUE(h.disk->open(h.file(30), io::OpenMode::kCreate));
+    h.now += 1000;
+    ASSERT_TRUE(h.append({.timestamp = h.now}, {.leader_epoch = LeaderEpoch(3)}));
+    EXPECT_FALSE(h.log->damage().suspects().empty());
+    EXPECT_EQ(h.log->active_base(), h.end);
+    h.scrub();
+    EXPECT_TRUE(h.flush());
+    EXPECT_EQ(h.ranges(), h.span(30, 39));
+  }
+}
+
 TEST(LogRepairTest, ASegmentThatVanishesAboveTheCheckpointIsNoGap) {
   HarmedLog h;
   ASSERT_TRUE(h.disk->remove(h.file(10)));

@@ -21,6 +21,20 @@ bool whole_batch(Bytes bytes) {
          header.size() <= bytes.size() && header.last_offset_delta() >= 0;
 }
 
+// A descriptor takes writes even after its file was deleted or moved away, and the next start would not find them.
+// True if the log must roll. A new file of the same name would be overwritten if the operator moves the old one back.
+bool leave_vanished_file(LogParts& log, WallMs now_ms) {
+  constexpr WallMs kCheckIntervalMs = 1000;
+  const Segment& segment = log.segments.active();
+  if (now_ms / kCheckIntervalMs == segment.touched_ms / kCheckIntervalMs) return false;
+  if (segment.swapping || !segment.files || !segment.files->log.open_file()) return false;
+  const auto named = log.files.disk().status(segment.path(log.files.directory(), kLogSuffix));
+  if (named ? named->size >= segment.size : named.error().kind != io::IoError::Kind::kNotFound) return false;
+  if (segment.size == 0) segment.files->log.close();
+  log.damage.suspect(segment.base);
+  return segment.size > 0;
+}
+
 }  // namespace
 
 struct LogAppender::Appending {
@@ -125,7 +139,7 @@ Result<AppendResult> LogAppender::append(Appending& a, const AppendOptions& how)
     return fail(ErrorCode::kRecordListTooLarge, log_.files.name() + ": " + std::to_string(a.bytes.size()) +
                                                     " bytes don't fit a segment of segment.bytes=" +
                                                     std::to_string(log_.options.segment_bytes));
-  const bool rolls = must_roll(a, how.now_ms);
+  const bool rolls = leave_vanished_file(log_, how.now_ms) || must_roll(a, how.now_ms);
   if (pending_open_ || (how.open_files == OpenFiles::kInPool && defer_open(a, rolls)))
     return AppendResult{.log_start = log_.segments.log_start(), .needs_open = true};
   if (rolls) {
