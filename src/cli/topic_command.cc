@@ -334,11 +334,12 @@ struct DeleteOptions {
 // Without a terminal there is only a warning, so that scripts keep working.
 Status confirm_internal_topics(Session& session, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
-    if (!is_internal_topic(name)) continue;
+    if (!is_internal_topic(name) && name != kRemoteLogMetadataTopic) continue;
     const std::string warning =
         fmt::format("{} is an internal topic; deleting it loses {}", name,
-                    name == kConsumerOffsetsTopic ? "the committed offsets of all consumer groups"
-                                                  : "the state of its coordinators");
+                    name == kConsumerOffsetsTopic     ? "the committed offsets of all consumer groups"
+                    : name == kRemoteLogMetadataTopic ? "the list of all uploaded segments"
+                                                      : "the state of its coordinators");
     if (!session.interactive)
       session.warn(warning);
     else if (!session.confirm(warning + ". Delete it?"))

@@ -141,3 +141,10 @@ def restored_replicas_survive_a_failover_and_fill_a_placeholder(context):
         assert listed(leader, "t", LATEST) == 19 + number
         write(leader, "t", 19 + number, 20 + number)
         check_records(leader, "t", 0, 20 + number)
+
+
+@case()
+def deleting_the_catalog_topic_warns(context):
+    node = context.new_broker().start()
+    warning = moldau(node, "topic", "delete", "__remote_log_metadata", "--if-exists").stderr
+    assert "loses the list of all uploaded segments" in warning
