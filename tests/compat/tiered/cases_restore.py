@@ -10,13 +10,20 @@ from harness.batches import batch
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.certificates import write_properties
-from harness.commands import moldau
+from harness.commands import lines, moldau
+from harness.coordinators import committed
 from harness.processes import run
 from harness.raw_producer import RawProducer
 from harness.topics import create_on, delete_on, topic_metadata
 from harness.waiting import wait_until
 
 NOT_LEADER_OR_FOLLOWER = 6
+
+
+def login_of_alice(context):
+    return write_properties(context.folder / "alice.properties", {
+        "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN",
+        "sasl.jaas.config": 'org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="secret";'})
 
 
 def lose_all_disks(cluster):
@@ -95,9 +102,7 @@ def restore_continues_after_a_refusal_and_aborts_open_transactions(context):
     lose_all_disks(cluster)
     cluster.start()
 
-    login = write_properties(context.folder / "alice.properties", {
-        "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN",
-        "sasl.jaas.config": 'org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="secret";'})
+    login = login_of_alice(context)
 
     def refusal_with(*acls):
         create_acls([node.port], list(acls))
@@ -148,3 +153,25 @@ def deleting_the_catalog_topic_warns(context):
     node = context.new_broker().start()
     warning = moldau(node, "topic", "delete", "__remote_log_metadata", "--if-exists").stderr
     assert "loses the list of all uploaded segments" in warning
+
+
+@case()
+def commits_are_stored_after_a_repeated_restore(context):
+    cluster = tiered_cluster(context, properties={"offsets.topic.num.partitions": "1", "group.initial.rebalance.delay.ms": "0"})
+    node = add_users(cluster.brokers[1], ["alice"])
+    cluster.start()
+    create_on(node, "t", [1], configs=TIERED)
+    write(node, "t", 0, 15)
+    wait_until_remote(node, "t", 10)
+    wait_until(lambda: noted_starts(context), PATIENCE_S, "the leader's note")
+    lose_all_disks(cluster)
+    cluster.start()
+    committed(node, "other", "t", 1)  # loads the coordinator
+    login = login_of_alice(context)
+    create_acls([node.port], [acl("alice", "All", "Topic", "t"), acl("alice", "Read", "Topic", "__remote_log_metadata"),
+                              acl("alice", "Alter", "Cluster", CLUSTER)])
+    restore(node, "t", "--yes", "--command-config", login, code=1, bootstrap=f"127.0.0.1:{node.users_port}")  # stops half way
+    delete_on(node, "t")
+    restore(node, "t", "--yes")
+    counts = [len(lines(node, "t", "--group", "g", "--exit")) for _ in range(3)]
+    assert (counts, committed(node, "g", "t", 1)) == ([10, 0, 0], {0: 10})

@@ -115,6 +115,8 @@ void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change
   if (pauses_cleanup(*change.delta->before) &&
       (!paused || std::ranges::any_of(change.delta->topics, is_creation)))
     remove_unknown_topics(operation, *change.image);
+  // A restore brings a topic back with its id.
+  std::erase_if(deleted_topics_, [&](const Uuid& id) { return change.image->topic(id) != nullptr; });
   if (!note_deleted_topics(*change.delta)) return;
   // The id decides where there is one: a previous coordinator may have stored offsets of a new topic with the same name.
   remove_offsets(operation, [&](std::string_view name, const Uuid& id) {
