@@ -130,6 +130,7 @@ bool PartitionReader::is_settled(const ports::FetchRequest& request, const ports
   if (outcome.error != ErrorCode::kNone || outcome.readable_end < outcome.log_start) return false;
   if (!request.replica) {
     if (role_.is_cut_off()) return false;  // at the end, it is sent away
+    if (owner_.paused()) return false;     // the log was not read
     // Which follower a consumer is sent to depends on the followers' progress.
     if (request.rack.empty() || !role_.leader()) return true;
     const auto own = host_.brokers->standing(host_.self);

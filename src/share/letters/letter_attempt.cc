@@ -81,8 +81,9 @@ void LetterAttempt::read_source() {
 void LetterAttempt::on_read(ports::FetchOutcome outcome) {
   if (outcome.error == ErrorCode::kOffsetOutOfRange) return skip_deleted_records();
   if (outcome.error != ErrorCode::kNone) return fail_read(outcome.error);
-  // A new leader's high watermark may still be below records that its predecessor delivered.
-  if (outcome.remote_wait || (outcome.records.length == 0 && outcome.high_watermark <= letters_.last()))
+  // A new leader's high watermark may still be below records that its predecessor delivered. A paused log is not settled.
+  if (outcome.records.length == 0 &&
+      (outcome.remote_wait || !outcome.settled || outcome.high_watermark <= letters_.last()))
     return fail_read(ErrorCode::kOffsetNotAvailable);
   build(letters_.last(), std::move(outcome));
 }
