@@ -21,6 +21,17 @@ bool proves_empty_tail(const Partition& partition, const ports::FetchOutcome& re
          !partition.log().damage().any();
 }
 
+// Log::read finds a recent batch without reading its header, so it does not see a damaged base offset.
+bool follows_false_gap(Log& log, Offset wanted, const LogBatch& batch) {
+  if (batch.first <= wanted) return false;
+  const auto recent_position = [&](Offset offset) {
+    const auto read = log.read({.offset = offset, .upper_bound = offset});
+    return read ? read->position : kUnknownPosition;
+  };
+  return recent_position(wanted) != kUnknownPosition &&
+         recent_position(wanted) != recent_position(batch.end - 1);
+}
+
 }  // namespace
 
 SharePartition::SharePartition(ShareHost& host, Listener& listener, SharePartitionKey key,
@@ -126,8 +137,9 @@ void SharePartition::acquire(PendingFetch& fetch, Holder holder, const Window::W
                              ports::FetchOutcome read) {
   if (fetch.has_records() && read.first_batch_bytes > fetch.bytes_left()) return;
   const std::vector<LogBatch> batches = scan_batches(read, wanted);
-  if (batches.empty()) {
-    host_.partitions.find(key_.partition)->log().damage().suspect(wanted.first);
+  Log& log = host_.partitions.find(key_.partition)->log();
+  if (batches.empty() || follows_false_gap(log, wanted.first, batches.front())) {
+    log.damage().suspect(wanted.first);
     return fetch.add_error(key_.partition,
                            {ErrorCode::kKafkaStorageError,
                             fmt::format("The batch at offset {} is unreadable.", wanted.first.value)});
