@@ -1,5 +1,6 @@
 #include "coordinator/group/classic/classic_kind.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -36,6 +37,14 @@ std::string_view rejoin_action(const ClassicGroup& group, const ClassicMember& m
                         add_subscribed_topics(as_bytes(member.protocols.front().metadata), before) &&
                         add_subscribed_topics(request.protocols.front().metadata, after);
   return readable && before != after ? "changed its subscription" : "rejoined with new metadata";
+}
+
+bool adds_topic(const ClassicGroup& group, const ClassicMember& member) {
+  std::set<std::string, std::less<>> topics;
+  return group.uses_consumer_protocol() &&
+         add_subscribed_topics(as_bytes(member.protocols.front().metadata), topics) &&
+         !std::ranges::all_of(topics,
+                              [&](const std::string& topic) { return group.is_subscribed_to(topic); });
 }
 
 }  // namespace
@@ -266,6 +275,9 @@ void ClassicKind::replace_static_member(ClassicGroup& group, const Join& join, s
   if (group.protocol_name() != group.choose_protocol())
     return rebalancer_.rebalance_or_complete(
         group, member.cause("replaced a static member and changed the protocol", request.reason), now, out);
+  if (adds_topic(group, member))
+    return rebalancer_.rebalance_or_complete(
+        group, member.cause("replaced a static member and added a topic", request.reason), now, out);
   // The same member with the same wishes: it gets what it had, and nobody else notices.
   Assignments assignment;
   for (const auto& [id, m] : group.members()) assignment.emplace(id, m.assignment);
