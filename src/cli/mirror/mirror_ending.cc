@@ -9,6 +9,7 @@
 #include "client/admin/configs.h"
 #include "client/topics.h"
 #include "protocol/messages/delete_topics.h"
+#include "protocol/messages/list_offsets.h"
 
 namespace moldau::cli {
 namespace {
@@ -58,6 +59,27 @@ void warn_of_empty_policies(Session& session, const MirrorStatus& stopped) {
                       "then run `moldau config alter topic {0} --set cleanup.policy=POLICY`",
                       topics[i].name));
   }
+}
+
+// Below min.insync.replicas, records with acks=1 are acknowledged but stay above the high watermark.
+Status check_no_hidden_records(Cluster& source, const ClusterFacts& facts) {
+  constexpr int32_t kSeesLogEnd = -2;  // Kafka's debugging replica
+  TRY_ASSIGN(const auto topics, all_topics(source));
+  for (const auto& [name, range] : facts.ranges) {
+    const PartitionInfo* partition = find_partition(topics, name.topic, name.partition);
+    if (!partition || !partition->under_replicated()) continue;
+    protocol::ListOffsetsRequest request{.replica_id = kSeesLogEnd};
+    request.topics.push_back({.name = name.topic});
+    request.topics.back().partitions.push_back({name.partition, kNoLeaderEpoch.value, kLatest});
+    TRY_ASSIGN(const auto reply, source.ask_broker(facts.leaders.at(name), request));
+    for (const auto& topic : reply->topics)
+      for (const auto& found : topic.partitions)
+        if (found.error_code != 0 || found.offset > range.end)
+          return fail(ErrorCode::kNotEnoughReplicas,
+                      fmt::format("{}-{} may have records from offset {} that wait for its replicas",
+                                  name.topic, name.partition, range.end));
+  }
+  return {};
 }
 
 class Promotion {
@@ -136,6 +158,8 @@ class Promotion {
     if (has_moved) quiet_since_ = source_.wire().now();
     if (source_.wire().now() - quiet_since_ < kQuietSource)
       return "the source's producers and consumers to stop";
+    if (const Status visible = check_no_hidden_records(source_, seen_); !visible)
+      return "the source: " + visible.error().message;
     if (const std::string backlog = find_share_backlog(source_, seen_); !backlog.empty())
       return backlog +
              ". The state of share groups is not copied; `moldau mirror start --exclude-groups` skips this "
