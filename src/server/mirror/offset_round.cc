@@ -114,13 +114,12 @@ class OffsetRound final : public PollRound {
     if (coordinator.groups.empty()) return;
     std::string group = std::move(coordinator.groups.back());
     coordinator.groups.pop_back();
-    coordinator.link->ask(
-        protocol::OffsetFetchRequest{.group_id = group, .topics = std::nullopt, .require_stable = true},
-        {2, 7}, counted([this, &coordinator, group](const auto& reply) {
-          if (!succeeded(coordinator, reply)) return;
-          store(group, reply->message);
-          fetch_next(coordinator);
-        }));
+    coordinator.link->ask(protocol::OffsetFetchRequest{.group_id = group, .topics = std::nullopt}, {2, 7},
+                          counted([this, &coordinator, group](const auto& reply) {
+                            if (!succeeded(coordinator, reply)) return;
+                            store(group, reply->message);
+                            fetch_next(coordinator);
+                          }));
   }
 
   void store(const std::string& group, const protocol::OffsetFetchResponse& response) {

@@ -1,9 +1,10 @@
 """docs/operate/mirror.md: the source has records or offsets that are not committed yet."""
-from compat.mirror.mirroring import Mirror, now_ms, write
+from compat.mirror.mirroring import Mirror, commit, committed, node, now_ms, write
 from harness import bodies
 from harness.batches import batch
 from harness.cluster import Cluster
 from harness.commands import receive
+from harness.raw_producer import RawProducer
 from harness.topics import create_on
 
 
@@ -22,3 +23,18 @@ def test_promote_waits_for_records_above_the_high_watermark(context):
     follower.start()
     mirror.run("promote")
     assert receive(mirror.target, "t") == ["0 a", "1 acknowledged"]
+
+
+def test_a_pending_commit_does_not_hide_the_committed_offset(context):
+    def send_offset(offset):
+        producer._request("TxnOffsetCommit", 5, {"transactional_id": "app", "group_id": "g", **producer.ids, "topics": [
+            {"name": "t", "partitions": [{"committed_offset": offset}]}]}, lambda response: response["topics"][0]["partitions"][0])
+    source = node(context, "source")
+    create_on(source, "t", [1])
+    write(source, "t", b"a", b"b", b"c")
+    commit(source, "g", "t", 1)
+    producer = RawProducer(source, "app", "t")
+    send_offset(2)
+    mirror = Mirror(context, source).create()
+    mirror.until(lambda _: committed(mirror.target, "g"))
+    assert committed(mirror.target, "g")["t", 0][0] == 1
