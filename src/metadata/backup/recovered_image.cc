@@ -262,6 +262,11 @@ class ImageRecovery {
       assign(partition, before || !holders.empty() ? holders : of_last, number);
       without_log += holders.empty() ? 1 : 0;
       moved += before && before->replicas != partition.replicas ? 1 : 0;
+      // A mirror takes an epoch below its base for the source's, and an empty log shows none.
+      if (!before && known > 0 && source_.config(ConfigType::kTopic, topic.name, kMirrorKey) &&
+          std::ranges::all_of(holders,
+                              [](const auto& held) { return held.second->end.epoch < LeaderEpoch(0); }))
+        partition.leader_epoch = topic.partition(PartitionId(0))->leader_epoch;
       include_known_epochs({topic.id, index}, partition);
       write(without_leader(partition, holders).to_record(topic.id, index), version_.partition_record);
     }

@@ -10,9 +10,15 @@ std::optional<LogSeal> own_seal(const PartitionLog& owner) {
   return seal && seal->tag == seal_tag(owner.identity().id.topic_id) ? seal : std::nullopt;
 }
 
+bool was_never_copied(const PartitionLog& owner) {
+  const auto& mark = owner.options().mirror;
+  const auto latest = owner.log().leader_epochs().latest();
+  return mark && latest && mark->is_source_epoch(latest->epoch);  // a copy begins at the base epoch
+}
+
 bool is_unsealed_copy(const PartitionLog& owner) {
   const auto& mark = owner.options().mirror;
-  if (!mark) return false;
+  if (!mark || was_never_copied(owner)) return false;
   if (const auto own = own_seal(owner); own && own->is_complete) return false;
   const auto seal = mark->seal(owner.identity().id.partition);
   if (!seal) return mark->state != mirror::State::kStopped;  // a partition may have been added since
@@ -35,6 +41,7 @@ std::optional<Error> mirror_refusal(const PartitionLog& owner) {
 std::optional<Offset> end_of_source_epoch(const PartitionLog& owner, LeaderEpoch epoch) {
   const auto& mark = owner.options().mirror;
   if (!mark || epoch < LeaderEpoch(0) || !mark->is_source_epoch(epoch)) return std::nullopt;
+  if (was_never_copied(owner)) return std::nullopt;
   if (const auto own = own_seal(owner)) return own->first;
   if (is_unsealed_copy(owner)) return owner.log().log_end();  // the source has committed all of it
   const auto seal = mark->seal(owner.identity().id.partition);

@@ -13,4 +13,7 @@ std::optional<Error> mirror_refusal(const PartitionLog& owner);
 // Where a leader epoch of the source ends, for a client that has moved here. Nullopt: the epoch is a local one.
 std::optional<Offset> end_of_source_epoch(const PartitionLog& owner, LeaderEpoch epoch);
 
+// The partition was added here after a stop, which restored metadata may have lost. It has nothing to seal.
+bool was_never_copied(const PartitionLog& owner);
+
 }  // namespace moldau

@@ -35,7 +35,7 @@ mirror::LocalLog PartitionMirror::local() const {
 }
 
 bool PartitionMirror::has_seal() const {
-  return own_seal(owner_).has_value();
+  return own_seal(owner_).has_value() || was_never_copied(owner_);
 }
 
 std::optional<std::string_view> PartitionMirror::obstacle() {
@@ -144,6 +144,8 @@ void PartitionMirror::write_seal() {
 std::optional<mirror::Seal> PartitionMirror::seal() {
   const auto& mark = owner_.options().mirror;
   if (!mark || !mark->is_ending()) return std::nullopt;
+  if (mark->state == mirror::State::kStopping && was_never_copied(owner_))
+    return mirror::Seal{Offset(0), Offset(0), kNoLeaderEpoch};
   if (is_unsealed_copy(owner_)) write_seal();
   if (is_unsealed_copy(owner_)) return std::nullopt;
   const auto own = own_seal(owner_);

@@ -1,13 +1,17 @@
 """docs/operate/mirror.md: mirrors after a restore of the metadata."""
 import shutil
 
-from compat.mirror.mirroring import Mirror, commit, committed, node, write
+import pytest
+from compat.mirror.mirroring import Mirror, commit, committed, node, now_ms, sources, write
+from harness import bodies
+from harness.batches import TRANSACTIONAL, batch
 from harness.broker import MOLDAU
 from harness.cases import Context
+from harness.cluster import Cluster
 from harness.commands import moldau, receive
 from harness.processes import run
 from harness.raw_producer import RawProducer
-from harness.topics import create_on
+from harness.topics import append, create_on
 from harness.waiting import wait_until
 
 
@@ -28,6 +32,16 @@ def restore(context, target):
     shutil.rmtree(target.data / "__cluster_metadata-0")
     run([MOLDAU, "metadata", "restore", context.folder / "backup", "--config", target.write_properties()], check=True)
     target.start()
+
+
+def restore_two_nodes(context, voter, broker):
+    for each in (broker, voter):
+        each.stop()
+        shutil.rmtree(each.data / "__cluster_metadata-0")
+    logs = context.folder / "node-2"
+    run([MOLDAU, "metadata", "backup", logs, "--config", broker.write_properties()], check=True)
+    run([MOLDAU, "metadata", "restore", context.folder / "backup", logs, "--config", voter.write_properties()], check=True)
+    voter.start()
 
 
 def test_a_promoted_topic_is_neither_continued_nor_copied_again(context):
@@ -76,3 +90,45 @@ def test_a_lost_stop_shows_in_a_paused_mirror(context):
     write(mirror.target, "t", b"ours")
     restore(context, mirror.target)
     mirror.partition("t", "the metadata has lost that")
+
+
+def test_a_repeated_stop_keeps_the_transactions_of_an_added_partition(context):
+    _, mirror = backed_up(context)
+    target = mirror.target
+    mirror.run("promote")
+    moldau(target, "topic", "alter", "t", "--partitions", "2")
+    append(target, "t", batch([b"plain"], now_ms()), 1)
+    producer = RawProducer(target, "writer", "t")
+    producer.send(b"debit")
+    credit = batch([b"credit"], now_ms(), attributes=TRANSACTIONAL, base_sequence=0, **producer.ids)
+    producer._request("Produce", 12, bodies.produce("t", credit, partition=1, transactional_id="writer"),
+                      lambda response: response["responses"][0]["partition_responses"][0])
+    restore(context, target)
+    mirror.partition("t", "the metadata has lost that")
+    mirror.run("stop", "--yes")
+    producer.end(True)
+    RawProducer(target, "writer", "t")  # waits for the markers
+    assert sorted(receive(target, "t", form="%s\\n")) == ["credit", "debit", "plain", "theirs"]
+
+
+@pytest.mark.parametrize("added", ["in_the_source", "after_the_promotion"])
+def test_a_partition_that_the_backup_lacks_is_replicated(context, added):
+    source = node(context, "source")
+    create_on(source, "t", [1])
+    cluster = Cluster(context, ["moldau"] * 2, None, sources(context), only_brokers=1).start()
+    first, second = cluster.brokers.values()
+    mirror = Mirror(context, source, first).create("-r", "2")
+    mirror.until_equal()
+    moldau(first, "metadata", "backup", context.folder / "backup")
+    if added == "after_the_promotion":
+        mirror.run("promote")
+    moldau(source if added == "in_the_source" else first, "topic", "alter", "t", "--partitions", "2")
+    wait_until(lambda: all((each.data / "t-1" / "partition.metadata").exists() for each in (first, second)), 30, "the new logs")
+    restore_two_nodes(context, first, second)
+    second.start()
+    cluster.in_sync("t", 2)
+    mirror.run("stop", "--yes")
+    leader = cluster.brokers[cluster.partitions("t")[1]["leader_id"]]
+    append(leader, "t", batch([b"ours"], now_ms()), 1)
+    cluster.in_sync("t", 2)
+    assert first.log_bytes("t", 1) == second.log_bytes("t", 1)
