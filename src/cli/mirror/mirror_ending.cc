@@ -234,14 +234,24 @@ class Promotion {
   Instant quiet_since_ = source_.wire().now();
 };
 
+bool has_stopped_earlier(const DescribedTopic& topic) {
+  return has_stopped(topic) ||
+         std::ranges::any_of(topic.partitions, [](const auto& p) { return p.failure == mirror::kLostStop; });
+}
+
+// Only a leader that has opened its log can report a lost stop.
+bool may_hide_lost_stop(const DescribedTopic& topic) {
+  return !has_stopped_earlier(topic) && std::ranges::all_of(topic.partitions, [](const auto& p) {
+    return p.leader_epoch < 0 || p.high_watermark < 0;
+  });
+}
+
 // In a topic that an earlier command has stopped, groups may have read local records. Only an offset beyond the end is wrong.
-void drop_local_progress(Session& session, const MirrorStatus& status, ClusterFacts& facts) {
+void drop_local_progress(Session& session, const MirrorStatus& status, ClusterFacts& facts,
+                         bool (*applies)(const DescribedTopic&)) {
   std::vector<OffsetQuery> queries;
-  const auto has_lost_stop = [](const auto& partition) { return partition.failure == mirror::kLostStop; };
   for (const auto& [name, range] : facts.ranges)
-    if (const auto& topic = status.topics.at(name.topic);
-        has_stopped(topic) || std::ranges::any_of(topic.partitions, has_lost_stop))
-      queries.push_back({name.topic, name.partition, kLatest});
+    if (applies(status.topics.at(name.topic))) queries.push_back({name.topic, name.partition, kLatest});
   if (queries.empty() || facts.groups.empty()) return;
   std::set<BrokerId> unresponsive;
   const auto found = find_offsets_quickly(session.cluster, queries, unresponsive);
@@ -326,9 +336,10 @@ Status stop_mirror(Session& session, const MirrorEnding& options) {
   TRY_ASSIGN(MirrorStatus before, mirror_status(session.cluster, options.scope));
   warn_of_local_groups(session, before);
   auto groups = read_group_facts(session.cluster, before);
-  if (groups) drop_local_progress(session, before, *groups);
-  before.set_stopped_aside();
+  if (groups) drop_local_progress(session, before, *groups, has_stopped_earlier);
   TRY_ASSIGN(const MirrorStatus stopped, stop_and_wait(session, options));
+  if (groups) drop_local_progress(session, before, *groups, may_hide_lost_stop);
+  before.set_stopped_aside();
   groups ? rewind_groups(session, *groups, stopped)
          : session.warn("cannot check the groups: " + groups.error().message);
   warn_of_empty_policies(session, stopped);

@@ -1,5 +1,6 @@
 """docs/operate/mirror.md: mirrors after a restore of the metadata."""
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from compat.mirror.mirroring import Mirror, commit, committed, node, now_ms, sources, write
@@ -11,7 +12,7 @@ from harness.cluster import Cluster
 from harness.commands import moldau, receive
 from harness.processes import run
 from harness.raw_producer import RawProducer
-from harness.topics import append, create_on
+from harness.topics import append, create_on, reassigned
 from harness.waiting import wait_until
 
 
@@ -132,3 +133,27 @@ def test_a_partition_that_the_backup_lacks_is_replicated(context, added):
     append(leader, "t", batch([b"ours"], now_ms()), 1)
     cluster.in_sync("t", 2)
     assert first.log_bytes("t", 1) == second.log_bytes("t", 1)
+
+
+def test_a_repeated_stop_keeps_the_progress_in_a_topic_without_a_leader(context):
+    source = node(context, "source")
+    create_on(source, "t", [1])
+    write(source, "t", b"theirs")
+    cluster = Cluster(context, ["moldau"] * 2, None, sources(context), only_brokers=1).start()
+    first, late = cluster.brokers.values()
+    create_on(first, "__consumer_offsets", [1], [1], [1], configs={"cleanup.policy": "compact"})
+    mirror = Mirror(context, source, first).create()
+    mirror.partition("t", high_watermark=1)
+    reassigned(cluster, "t", [2])
+    moldau(first, "metadata", "backup", context.folder / "backup")
+    mirror.run("promote")
+    write(late, "t", *[b"ours"] * 100)
+    commit(first, "g", "t", 102)
+    restore_two_nodes(context, first, late)
+    wait_until(lambda: committed(first, "g"), 30, "the coordinator")
+    with ThreadPoolExecutor() as pool:
+        stop = pool.submit(moldau, first, "mirror", "stop", "old", "--yes")
+        mirror.partition("t", state="STOPPING")
+        late.start()
+        stop.result()
+    assert committed(first, "g")["t", 0][0] == 102
