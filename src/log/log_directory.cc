@@ -60,6 +60,9 @@ std::optional<PartitionDirectoryName> parse_partition_directory_name(std::string
     const std::string_view rest = name.substr(0, name.size() - suffix_of(kind).size());
     const size_t dot = rest.rfind('.');
     if (dot == rest.npos || dot + 1 == rest.size()) return std::nullopt;
+    // Only a broker's own names are deleted, not an operator's orders-0.do-not-delete.
+    if (kind == LogDirectoryKind::kDelete && rest.find_first_not_of("0123456789abcdef", dot + 1) != rest.npos)
+      return std::nullopt;
     name = rest.substr(0, dot);
     break;
   }

@@ -26,7 +26,7 @@ TEST(PartitionDirectoryName, Parsing) {
   EXPECT_EQ(parse("t-0.f00-future")->kind, LogDirectoryKind::kFuture);
   EXPECT_EQ(parse("t-0.f00-stray")->kind, LogDirectoryKind::kStray);
   for (const char* odd : {"", "lost+found", "t", "t-", "-1", "t-x", "t-1x", "t-99999999999", "t-0-delete",
-                          "t-0.-delete", ".f00-delete", "a b-0", "x.f-stray"})
+                          "t-0.-delete", "t-0.do-not-delete", ".f00-delete", "a b-0", "x.f-stray"})
     EXPECT_FALSE(parse(odd)) << odd;
 }
 
