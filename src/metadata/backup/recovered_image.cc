@@ -6,6 +6,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/cluster_metadata.h"
 #include "base/history_number.h"
 #include "metadata/backup/cleanup_pause.h"
 #include "metadata/replay/image_replay.h"
@@ -66,14 +67,11 @@ class ImageRecovery {
         configured_(configured),
         replay_(std::make_shared<ClusterImage>(source)) {
     for (const NodeBackup& node : nodes)
-      for (const ListedLog& log : node.logs) {
-        ListedTopic& topic = listed_[log.id.topic_id];
-        topic.name = log.topic;
-        topic.partitions[log.id.partition][node.node] = &log;
-      }
+      for (const ListedLog& log : node.logs) list(node.node, log);
   }
 
   Result<RecoveredImage> run(WallMs now) {
+    TRY(status_);
     note_absent_disks();
     fence_brokers();
     pause_cleanup();
@@ -99,6 +97,23 @@ class ImageRecovery {
     encoded.add(record, version);
     if (status_)
       status_ = replay_.replay(encoded[0], {source_.offset(), source_.epoch(), source_.last_timestamp()});
+  }
+
+  // A copy such as orders-0.bak-15 has the id of its topic, and would pass for partition 15.
+  void list(BrokerId node, const ListedLog& log) {
+    const TopicImage* known = source_.topic(log.id.topic_id);
+    if (log.id.topic_id == kClusterMetadataTopicId || (known && known->name != log.topic))
+      return notes_.push_back(fmt::format("{}-{} of node {} is ignored: it has the id of another topic",
+                                          log.topic, log.id.partition.value, node.value));
+    ListedTopic& topic = listed_[log.id.topic_id];
+    if (!topic.name.empty() && topic.name != log.topic)
+      status_ = invalid_config(
+          fmt::format("logs of topics {} and {} have the same topic id. Move the copied directory out of "
+                      "log.dirs, and back its node up again",
+                      topic.name, log.topic));
+    topic.name = log.topic;
+    const ListedLog*& held = topic.partitions[log.id.partition][node];
+    if (!held || log_rank(log) >= log_rank(*held)) held = &log;
   }
 
   void note_absent_disks() {
