@@ -6,6 +6,7 @@
 #include <set>
 
 #include "log/journal/driver/journal_replay.h"
+#include "log/parts/manifest_file.h"
 #include "log/state/segment_names.h"
 #include "metadata/replay/image_replay.h"
 #include "metadata/topic_names.h"
@@ -187,6 +188,19 @@ Result<OffsetAndEpoch> find_log_end(io::FileSystem& files, const std::string& di
   return end;
 }
 
+// A current manifest overrules partition.metadata, as at a start.
+Result<std::optional<Uuid>> read_log_topic_id(io::FileSystem& files, const std::string& directory) {
+  if (const auto listed = corrected_topic_id(files, directory, std::nullopt); listed && *listed)
+    return *listed;
+  const std::string id_file = fmt::format("{}/{}", directory, kPartitionMetadataFile);
+  if (!files.exists(id_file).value_or(true)) return std::nullopt;
+  TRY_ASSIGN(const std::string text, with_storage_error(files.read_whole(id_file)));
+  const auto topic_id = parse_partition_metadata(text);
+  if (topic_id) return *topic_id;
+  return invalid_config(
+      fmt::format("{}: {}. Restore the file, or move its directory away", id_file, topic_id.error().message));
+}
+
 Status list_partition_logs(io::FileSystem& files, const std::string& root,
                            std::span<const std::string> log_dirs, Uuid directory_id, NodeBackup& into) {
   TRY_ASSIGN(const auto entries, list_if_present(files, root));
@@ -198,13 +212,8 @@ Status list_partition_logs(io::FileSystem& files, const std::string& root,
         !is_legal_topic_name(name->topic))
       continue;
     const std::string directory = fmt::format("{}/{}", root, entry.name);
-    const std::string id_file = fmt::format("{}/{}", directory, kPartitionMetadataFile);
-    if (!files.exists(id_file).value_or(true)) continue;  // the broker would not load it either
-    TRY_ASSIGN(const std::string text, with_storage_error(files.read_whole(id_file)));
-    const auto topic_id = parse_partition_metadata(text);
-    if (!topic_id)
-      return invalid_config(fmt::format("{}: {}. Restore the file, or move its directory away", id_file,
-                                        topic_id.error().message));
+    TRY_ASSIGN(const auto topic_id, read_log_topic_id(files, directory));
+    if (!topic_id) continue;  // the broker would not load it either
     const auto known = ends.find({name->topic, name->partition});
     TRY_ASSIGN(
         OffsetAndEpoch end,

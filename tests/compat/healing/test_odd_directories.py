@@ -38,3 +38,8 @@ def test_a_dated_copy_becomes_neither_a_partition_nor_a_topic(node):
     assert "the same topic id" in restore(node).stderr
     shutil.rmtree(node.data / "newer-0.bak-15")
     expect_whole_after_restore(node)
+
+
+def test_the_manifest_supplies_a_wrong_or_missing_topic_id(node):
+    (node.data / "newer-0" / "partition.metadata").replace(node.data / "older-0" / "partition.metadata")
+    expect_whole_after_restore(node)
