@@ -319,6 +319,12 @@ io::IoStatus LogRepair::find_markers(const DamagedRange& range,
 Status LogRepair::skip(Offset first, Offset end) {
   TRY(prepare());
   while (const auto range = next_range(first, end)) {
+    const std::string file = path(range->segment, kLogSuffix);
+    if (const auto found = log_.files.disk().status(file);
+        range->begin_byte == range->end_byte && found &&
+        found->size > log_.segments[log_.segments.floor(range->segment)].size)
+      return fail(ErrorCode::kPolicyViolation,
+                  file + " has grown since it was loaded. Restart the broker to use it");
     DamagedRange part = *range;
     if (first > log_.segments.log_start()) part.first = std::max(first, part.first);
     part.end = std::min(end, part.end);

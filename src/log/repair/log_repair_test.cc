@@ -493,6 +493,17 @@ TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {
   EXPECT_EQ(h.disk->tree(), before);
 }
 
+TEST(LogRepairTest, ASkipLeavesASegmentThatWasPutBack) {
+  HarmedLog h;
+  ASSERT_TRUE(h.close());
+  ASSERT_TRUE(h.disk->rename(h.file(10), "/away"));
+  ASSERT_TRUE(h.open(h.end, true));
+  ASSERT_TRUE(h.disk->rename("/away", h.file(10)));
+  const std::string intact = h.disk->read_whole(h.file(10)).value();
+  EXPECT_FALSE(h.detached([&](Log& log) { return skip_damaged(log, Offset(0), h.end, h.now); }));
+  EXPECT_EQ(h.disk->read_whole(h.file(10)).value(), intact);
+}
+
 TEST(TrimmedLogTest, NewRecordsDoNotPinADeletedSegment) {
   test::Fixture f;
   f.options.segment_bytes = 1 << 30;
