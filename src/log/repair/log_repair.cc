@@ -43,6 +43,7 @@ class LogRepair {
   Result<Patch> select(const DamagedRange& range, Offset first, Offset end, Bytes batches) const;
   Status prepare();
   Status flush();
+  Status remove_range(const DamagedRange& range);
   Status checked(const io::IoStatus& done);
   Status apply(const DamagedRange& range, const Patch& patch);
   void mark_stale(const DamagedRange& range, const Patch& patch, bool exact);
@@ -53,8 +54,14 @@ class LogRepair {
   io::IoStatus relist(const ListedSegment& segment);
   io::IoStatus keep_aside(const DamagedRange& range);
   io::IoStatus find_markers(const DamagedRange& range, std::map<Offset, LostMarkers::Marker>& markers);
+  Result<std::map<Offset, LostMarkers::Marker>> lost_markers(const DamagedRange& range);
+  std::string marker_batch(Offset offset, const LostMarkers::Marker& marker) const;
+  LeaderEpoch epoch_at(Offset offset) const {
+    return log_.epochs->epoch_for_offset(offset).value_or(kNoLeaderEpoch);
+  }
   io::IoStatus rebuild_lookups(size_t index);
   io::IoStatus rebuild_transactions(size_t index);
+  io::IoStatus forget_deleted_transactions();
   io::IoStatus rebuild_state(const StateDoubt& doubt);
   io::IoStatus drop_compacted_transactions();
   std::string path(Offset base, std::string_view suffix) const { return log_.files.path(base, suffix); }
@@ -316,6 +323,35 @@ io::IoStatus LogRepair::find_markers(const DamagedRange& range,
   return {};
 }
 
+Result<std::map<Offset, LostMarkers::Marker>> LogRepair::lost_markers(const DamagedRange& range) {
+  std::map<Offset, LostMarkers::Marker> markers;
+  ProducerState live = log_.producers.state();
+  const io::IoStatus found = find_markers(range, markers);
+  log_.producers.state() = std::move(live);
+  TRY(checked(found));
+  return markers;
+}
+
+std::string LogRepair::marker_batch(Offset offset, const LostMarkers::Marker& marker) const {
+  const WallMs written_ms = log_.segments[log_.segments.floor(offset)].touched_ms;
+  return build_end_transaction({offset, epoch_at(offset), written_ms, marker.producer, marker.epoch},
+                               marker.outcome);
+}
+
+// Below the log start offset, a marker decides only deleted records. Without it, its transaction would stay open.
+Status LogRepair::remove_range(const DamagedRange& range) {
+  std::string batches;
+  if (range.first < range.end && damage_.doubt() && damage_.doubt()->transactions < range.end) {
+    TRY_ASSIGN(const auto markers, lost_markers(range));
+    if (next_range(range.first, range.end) != range) return {};  // the search has found more damage
+    for (const auto& [offset, marker] : markers) batches += marker_batch(offset, marker);
+  }
+  return apply(range, {.first = range.first,
+                       .end = range.end,
+                       .batches = as_bytes(batches),
+                       .transactional = !batches.empty()});
+}
+
 Status LogRepair::skip(Offset first, Offset end) {
   TRY(prepare());
   while (const auto range = next_range(first, end)) {
@@ -328,21 +364,12 @@ Status LogRepair::skip(Offset first, Offset end) {
     DamagedRange part = *range;
     if (first > log_.segments.log_start()) part.first = std::max(first, part.first);
     part.end = std::min(end, part.end);
-    std::map<Offset, LostMarkers::Marker> markers;
-    ProducerState live = log_.producers.state();
-    const io::IoStatus found = find_markers(part, markers);
-    log_.producers.state() = std::move(live);
-    TRY(checked(found));
+    TRY_ASSIGN(const auto markers, lost_markers(part));
     if (next_range(first, end) != range) continue;  // the search has found more damage
 
-    const auto epoch_at = [&](Offset offset) {
-      return log_.epochs->epoch_for_offset(offset).value_or(kNoLeaderEpoch);
-    };
-    const WallMs written_ms = log_.segments[log_.segments.floor(part.segment)].touched_ms;
     std::string batches;
     for (const auto& [offset, marker] : markers) {
-      batches += build_end_transaction({offset, epoch_at(offset), written_ms, marker.producer, marker.epoch},
-                                       marker.outcome);
+      batches += marker_batch(offset, marker);
       if (!marker.guessed) continue;
       damage_.add_doubt({.from = part.segment});
       log_.files.logger().warn(
@@ -414,10 +441,27 @@ io::IoStatus LogRepair::rebuild_transactions(size_t index) {
   return relist(log_.segments.listed(index));
 }
 
+// The producer state is that of the first segment's base offset, and may have missed markers in a deleted segment.
+// A transaction that goes on opens again with its next batch.
+io::IoStatus LogRepair::forget_deleted_transactions() {
+  ProducerState& state = log_.producers.state();
+  if (!state.first_undecided()) return {};
+  const ProducerState doubted = state;
+  state.clear();
+  for (auto [id, entry] : doubted.entries()) {
+    entry.transaction_start = Offset(-1);
+    state.restore(id, entry, now_ms_);
+  }
+  return log_.producers.write_snapshot(log_.segments.front().base, format_producer_snapshot(state));
+}
+
 // Leaves the log's producer state as of the last segment that it has replayed.
 io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
   size_t index = log_.segments.floor(doubt.from);
   TRY(reload_producers(log_, log_.segments[index].base, now_ms_));
+  if (const Offset first = log_.segments.front().base;
+      doubt.from < first && first <= log_.segments.log_start() && doubt.end == kBeyondAnyOffset)
+    TRY(forget_deleted_transactions());
   for (; index + 1 < log_.segments.count(); ++index) {
     if (log_.segments[index].base >= doubt.end) {
       // An aborted transaction is listed in the segment of its marker. A log that has compacted takes no aborted records.
@@ -483,7 +527,7 @@ Status LogRepair::finish() {
     if (stray == ranges.end()) break;
     // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): apply() replaces the ranges
     const DamagedRange range = *stray;
-    TRY(apply(range, {.first = range.first, .end = range.end}));
+    TRY(remove_range(range));
   }
   for (const Offset base : std::set<Offset>(damage_.bad_indexes())) {
     const size_t index = log_.segments.floor(base);
