@@ -11,7 +11,9 @@ std::string unclean_election_command(std::string_view topic, PartitionId index);
 // `partition` has a leader, and replicas in conflict.
 std::string describe_conflict(std::string_view topic, PartitionId index,
                               const PartitionRegistration& partition);
-std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker);
-std::string describe_superseded_log(std::string_view topic, PartitionId index, BrokerId broker);
+std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker,
+                                 const PartitionRegistration& partition);
+std::string describe_superseded_log(std::string_view topic, PartitionId index, BrokerId broker,
+                                    const PartitionRegistration& partition);
 
 }  // namespace moldau

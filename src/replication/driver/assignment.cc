@@ -98,11 +98,11 @@ std::vector<std::string> Assignment::stuck_replicas() const {
     if (!partition) continue;
     const std::string& topic = table().log(id).topic;
     if (roles_.superseded().contains(id))
-      messages.push_back(describe_superseded_log(topic, id.partition, p_.self));
+      messages.push_back(describe_superseded_log(topic, id.partition, p_.self, *partition));
     else if (table().hosted(id))
       messages.push_back(describe_conflict(topic, id.partition, *partition));
     else
-      messages.push_back(describe_missing_log(topic, id.partition, p_.self));
+      messages.push_back(describe_missing_log(topic, id.partition, p_.self, *partition));
   }
   if (ids.size() > kMostNamed)
     messages.push_back(

@@ -209,7 +209,8 @@ LogOpen LogOpener::how_to_open(const std::string& topic) {
 void LogOpener::keep_missing(const TopicPartition& id, HostedLog where) {
   reached<"a missing log is not created again">();
   if (replicas_.table().state(id) != LogState::kMissing)
-    p_.logger.limited(io::Level::kError, "log", describe_missing_log(where.topic, id.partition, p_.self));
+    p_.logger.limited(io::Level::kError, "log",
+                      describe_missing_log(where.topic, id.partition, p_.self, *replicas_.assigned(id)));
   replicas_.set(id, LogState::kMissing, std::move(where));
   parts_.roles.log_ends().set(id, {.leader_epoch = replicas_.assigned(id)->leader_epoch.value,
                                    .committed = verdicts_.at(id).committed.value,
@@ -501,7 +502,8 @@ void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> 
   holds_appends_ = holds_appends_ || opened.holds_appends;
   opened.superseded = is_superseded(id, *log);
   if (opened.superseded)
-    p_.logger.limited(io::Level::kError, "log", describe_superseded_log(name.first, id.partition, p_.self));
+    p_.logger.limited(io::Level::kError, "log",
+                      describe_superseded_log(name.first, id.partition, p_.self, *replicas_.assigned(id)));
   opened.log = std::move(log);
   replicas_.set(id, LogState::kHosted);
   parts_.roles.add(step, id, std::move(opened));

@@ -190,3 +190,17 @@ def test_the_last_leader_returns_with_a_recreated_meta_properties(context):
     for broker in (leader, crashed, lagging):
         broker.start()
     expect_served(cluster, "orders", acknowledged)
+
+
+def test_the_advice_for_a_missing_log_names_the_absent_replicas(context):
+    cluster = new_cluster(context, 2).start()
+    complete, emptied = cluster.brokers.values()
+    acknowledged = filled_topic(cluster, "orders", [1, 2])
+    emptied.stop()
+    complete.stop()
+    unmount(emptied.data)
+    emptied.start()
+    wait_until(lambda: "Wait until broker 1 is ready" in moldau(emptied, "cluster", "health", check=False).stdout, PATIENCE_S, "the advice")
+    complete.start()
+    cluster.in_sync("orders", 2)
+    expect_served(cluster, "orders", acknowledged)
