@@ -131,6 +131,16 @@ def lost_quorum_static_is_rebuilt_from_the_best_copy_of_a_broker(context):
     assert "123456789" in moldau(cluster, "topic", "describe", "late").stdout
 
 
+@case()
+def a_recovery_is_refused_beside_a_working_quorum(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None).start()
+    first, second, _ = cluster.brokers.values()
+    first.stop()
+    eventually(second, "topic", "create", "late")
+    assert "leads a working quorum" in on_node(first, "quorum", "recover", "--without", "2,3", code=1)
+    assert topic_metadata(first.start(), "late")["error_code"] == 0
+
+
 def old_majority_returns(context, *options):
     """Voters 2 and 3 even elect a leader and extend the old log before they reach the recovered voter."""
     cluster, first, second, third = three_voters(context, formatted=False)
