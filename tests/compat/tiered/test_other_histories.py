@@ -3,6 +3,7 @@ import shutil
 
 from compat.tiered.support import LATEST, PATIENCE_S, TIERED, bucket, listed, objects, tiered_cluster, write
 from compat.tiered.test_bucket_as_replica import note_with_end, replace_cluster, upload_30_of_35
+from compat.tiered.test_missing_evidence import wait_for_report
 from harness.cluster import Cluster
 from harness.commands import moldau
 from harness.processes import run
@@ -57,3 +58,23 @@ def test_a_restore_refuses_the_uploads_of_a_rehearsal_whose_note_is_gone(context
     replace_cluster(cluster)
     done = restore(node)
     assert done.returncode == 1 and "it discards the offsets 30 to 39" in done.stdout + done.stderr
+
+
+def test_a_leader_that_sees_a_later_note_neither_uploads_nor_deletes(context):
+    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
+    own = note_with_end(context, 30)
+    node.stop()
+    later = shutil.copy(own, own.with_stem("1000".zfill(len(own.stem))))
+    before = objects(context, "t")
+    wait_for_report(node.start(), "note of a later leader")
+    write(node, "t", 35, 45)
+    node.stop()
+    moldau(node.start(), "topic", "trim", "t", "--before", "20", "--yes")
+    create_on(node, "other", [1], configs=TIERED)  # its upload and deletion begin later
+    write(node, "other", 0, 15)
+    wait_until(lambda: len(objects(context, "other")) == 3, PATIENCE_S, "the other upload")
+    moldau(node, "topic", "trim", "other", "--before", "12", "--yes")
+    wait_until(lambda: not objects(context, "other"), PATIENCE_S, "the other deletion")
+    assert objects(context, "t") == before
+    later.unlink()
+    wait_until(lambda: [int(path.name[:20]) for path in objects(context, "t", ".log")] == [20, 30], PATIENCE_S, "both to resume")

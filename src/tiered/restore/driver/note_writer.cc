@@ -9,6 +9,8 @@
 namespace moldau::tiered {
 namespace {
 
+constexpr std::string_view kLaterNote = "the store has the note of a later leader, ";
+
 // Removes the keys of a folder that sort before `limit`.
 struct NoteRemoval {
   ports::ObjectStore& store;
@@ -41,17 +43,22 @@ struct NoteRemoval {
     if (!later.ends_with(".json")) return {};
     return std::unexpected(ports::StoreError{
         ports::StoreError::Cause::kRejected,
-        "the store has the note of a later leader, " + later +
-            ". If this cluster was set back to an earlier state, only the store has the later records: stop "
+        std::string(kLaterNote) + later +
+            ", so this one neither uploads nor deletes. If this cluster was set back to an earlier state, "
+            "only the store has the later records: stop "
             "the cluster, do not start it again, and restore the topic into a new one. If instead the topic "
-            "was restored into another cluster, stop that cluster without deleting the topic, and move the "
-            "note and that cluster's uploads out of the store"});
+            "was restored into another cluster, stop one of the two without deleting the topic. To keep this "
+            "one, move the note and the other's uploads out of the store"});
   }
 
   void finish(const ports::StoreStatus& status) { std::exchange(done, nullptr)(status); }
 };
 
 }  // namespace
+
+bool is_later_note(const ports::StoreError& error) {
+  return error.message.starts_with(kLaterNote);
+}
 
 std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
                                            LeaderEpoch epoch, Offset log_start) {

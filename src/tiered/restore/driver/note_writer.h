@@ -10,7 +10,10 @@ namespace moldau::tiered {
 std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
                                            LeaderEpoch epoch, Offset log_start);
 
-// Then removes the notes of earlier epochs. kRejected if there is one of a later epoch: it may be another cluster's.
+// The store has the note of a later epoch, which may be another cluster's.
+bool is_later_note(const ports::StoreError& error);
+
+// Then removes the notes of earlier epochs. A later note is an error.
 [[nodiscard]] ports::ObjectStore::Call write_leader_note(ports::ObjectStore& store, std::string_view prefix,
                                                          const NamedPartition& partition,
                                                          const LeaderNote& note,

@@ -20,7 +20,7 @@ namespace {
 bool is_lasting_refusal(const ports::StoreError& error) {
   using Cause = ports::StoreError::Cause;
   return error.cause == Cause::kNoSpace || error.cause == Cause::kPermission ||
-         error.cause == Cause::kRejected;
+         (error.cause == Cause::kRejected && !is_later_note(error));
 }
 
 // The newest segment with records that the leader's disk lacks, or null.
@@ -141,8 +141,8 @@ void LedPartition::review(const LeaderSample& sample, const SegmentTable& table)
     at_disabling_ = table;
   if (!trusts_store_) review_store(view, table);
   if (trusts_store_) {
+    review_note(view, table);  // deletions and the first upload wait for it
     review_upload(sample);
-    review_note(view, table);  // deletions wait for it
   }
   review_retention(view, table, sample.expiry_ms);
 }
@@ -182,7 +182,7 @@ void LedPartition::review_upload(const LeaderSample& sample) {
   if (!sample.view.policy.uploads ||
       (upload_ ? upload_->segment().end <= sample.view.log_start : sample.lag_segments == 0))
     cancel_upload();
-  if (!sample.next || probes_left_ > 0) return;
+  if (!sample.next || probes_left_ > 0 || sees_later_note_.value_or(noting_.running)) return;
   const WallMs now_ms = context_.lane.clock().wall_ms();
   const std::optional<WallMs> due =
       upload_due_at(sample.view, sample.next->size, sample.next->newest_ms, now_ms);
@@ -228,13 +228,15 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
     note->lineage = view.epochs;
     note->uploaded_end = table.highest_offset(view.epochs, view.log_end).value_or(Offset(-1)) + 1;
   }
-  const bool due = note ? probes_left_ > 0 || (note != stored_note_ && !table.empty())
-                        : at_disabling_ && view.policy.delete_on_disable && !notes_removed_;
+  const bool due =
+      note ? probes_left_ > 0 || sees_later_note_ == true || (note != stored_note_ && !table.empty())
+           : at_disabling_ && view.policy.delete_on_disable && !notes_removed_;
   if (!due) return noting_.error.clear();
   if (!try_begin(noting_)) return;
   const auto done = [this, note](const ports::StoreStatus& stored) {
     note_slot_.reset();
     if (stored || is_lasting_refusal(stored.error())) noted_start_ = note ? note->log_start : Offset(-1);
+    sees_later_note_ = !stored && (sees_later_note_ == true || is_later_note(stored.error()));
     stored_note_ = stored ? note : std::nullopt;
     notes_removed_ = stored && !note;
     probes_left_ = stored ? 0 : std::max(probes_left_ - 1, 0);
