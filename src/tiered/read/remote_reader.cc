@@ -431,8 +431,11 @@ void RemoteReader::find_uploaded_log(io::Lane& from, const Successor& successor,
     const std::string* topic = topic_names_(successor.partition.topic_id);
     if (!is_running() || !topic || !image_)
       return done(fail(ErrorCode::kReplicaNotAvailable, "the metadata of remote segments is not loaded yet"));
-    if (image_->topic(kRemoteLogMetadataTopic) || (successor.asks_store && expects_catalog(*image_, *topic)))
-      return started_->uploads.start(*topic, successor, std::move(done));
+    // After a recovery every topic may be tiered. The catalog answers for those that are not configured so.
+    const bool asks_store = successor.asks_store && expects_catalog(*image_, *topic);
+    if (image_->topic(kRemoteLogMetadataTopic) || asks_store)
+      return started_->uploads.start(*topic, {successor.partition, successor.epoch, asks_store},
+                                     std::move(done));
     done(std::optional<UploadedLog>());
   }));
 }

@@ -78,3 +78,18 @@ def test_a_leader_that_sees_a_later_note_neither_uploads_nor_deletes(context):
     assert objects(context, "t") == before
     later.unlink()
     wait_until(lambda: [int(path.name[:20]) for path in objects(context, "t", ".log")] == [20, 30], PATIENCE_S, "both to resume")
+
+
+def test_a_plain_topic_needs_no_store_after_a_recovery(context):
+    cluster = tiered_cluster(context, 2, controller="moldau").start()
+    node = upload_30_of_35(cluster, [1, 2], TIERED)
+    create_on(node, "plain", [1, 2])
+    write(node, "plain", 0, 5)
+    cluster.stop()
+    logs = node.folder / "logs"
+    run([node.program, "metadata", "backup", logs, "--config", node.write_properties()], check=True)
+    run([node.program, "quorum", "recover", logs, "--without", "2", "--config", cluster.controller.write_properties()], check=True)
+    bucket(context).rename(context.folder / "away")
+    cluster.controller.launch()
+    moldau(node.start(), "elect", "unclean", "--all", check=False)
+    assert listed(node, "plain", LATEST) == 5
