@@ -39,6 +39,7 @@ def test_dead_letters_keep_their_copies_in_a_move_between_disks(context):
         member.confirm((offset, offset, REJECT))
         if (target / "jobs-0").exists():
             break
+    wait_until((target / "jobs-0").exists, 30, "the move")
     letters = lines(node, "dlq.jobs", "-n", str(offset + 1))
     empty = sum(letter["value"] is None for letter in letters)
     assert empty == 0, f"{empty} of {len(letters)} letters have no value"
