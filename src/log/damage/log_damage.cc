@@ -15,7 +15,8 @@ enum DamageRowKind : int64_t {
   kPresumedRow = 5,
   kHiddenEpochsRow = 6,
   kFirstSnapshotRow = 7,
-  kLostEndRow = 8
+  kLostEndRow = 8,
+  kReplacementRow = 9
 };
 
 }  // namespace
@@ -101,6 +102,12 @@ void LogDamage::set_lost_end(Offset end) {
   changed();
 }
 
+void LogDamage::set_replaces_missing_log(bool replaces) {
+  if (replaces_missing_log_ == replaces) return;
+  replaces_missing_log_ = replaces;
+  changed();
+}
+
 void LogDamage::set_dirty_from(Offset offset) {
   if (dirty_from_ == offset) return;
   dirty_from_ = offset;
@@ -144,6 +151,7 @@ std::vector<DamageRow> LogDamage::rows() const {
   for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
   if (lost_end_ > Offset(0)) rows.push_back({kLostEndRow, lost_end_.value, 0, 0});
+  if (replaces_missing_log_) rows.push_back({kReplacementRow, 0, 0, 0});
   return rows;
 }
 
@@ -160,6 +168,7 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
     if (row[0] == kLostEndRow) damage.lost_end_ = at;
+    if (row[0] == kReplacementRow) damage.replaces_missing_log_ = true;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

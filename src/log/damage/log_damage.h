@@ -64,6 +64,9 @@ class LogDamage {
   // Recovery has found synced records up to here missing at the log's end. It lasts until the controller knows; 0: none.
   Offset lost_end() const { return lost_end_; }
   void set_lost_end(Offset end);
+  // The log was created in the place of a missing one, and has not been in sync since. The former one may have more records.
+  bool replaces_missing_log() const { return replaces_missing_log_; }
+  void set_replaces_missing_log(bool replaces);
 
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
@@ -110,6 +113,7 @@ class LogDamage {
   Offset presumed_end_{0};
   Offset lost_end_{0};
   bool lacks_first_snapshot_ = false;
+  bool replaces_missing_log_ = false;
   std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;

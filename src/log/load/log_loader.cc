@@ -136,6 +136,7 @@ void LogLoader::adopt_manifest(const Format3Files& older) {
   const LogManifest& manifest = listed_.manifest();
   log_.damage =
       LogDamage::from_rows(older.damage && !listed_.is_current() ? *older.damage : manifest.state.damage);
+  if (how_.replaces_missing_log) log_.damage.set_replaces_missing_log(true);
   const Offset checkpoint = how_.recovery_point.value_or(Offset(0));
   const Offset limit = manifest.truncated ? manifest.end : older.truncating_to.value_or(kBeyondAnyOffset);
   known_end_ = std::max({std::min(checkpoint, limit), manifest.end, how_.journaled_end, how_.witnessed.end});

@@ -332,6 +332,7 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
   LogOpen how = how_to_open(name.first);
   how.only_copy = replicas_.assigned(id) && has_only_copy(*replicas_.assigned(id), p_.self);
   how.is_replicated = replicas_.assigned(id) && replicas_.assigned(id)->replicas.size() > 1;
+  how.replaces_missing_log = partial_copy;
   how.progress = [cancelled = loads_cancelled_,
                   tell = loading_.begin(entry.log.name)](const RecoveryProgress& p) mutable {
     tell(p);
@@ -432,7 +433,10 @@ void LogOpener::create(Step& step, size_t root, const Creation& creation) {
     replicas_.release_name(name);
     hold.release();
   };
-  p_.directories.create(root, name.first, name.second, creation.id.topic_id, how_to_open(name.first),
+  LogOpen how = how_to_open(name.first);
+  const auto verdict = verdicts_.find(creation.id);
+  how.replaces_missing_log = verdict != verdicts_.end() && verdict->second.missing;
+  p_.directories.create(root, name.first, name.second, creation.id.topic_id, std::move(how),
                         std::move(on_created));
 }
 

@@ -73,7 +73,6 @@ struct ReplicaRoles::Role {
   ConflictStanding standing = ConflictStanding::kUnsupported;
   std::vector<BrokerId> given_up = {};
   bool clean_member = false;  // of the ISR or the ELR
-  bool recreated = false;
 };
 
 struct ReplicaRoles::Taken {
@@ -96,12 +95,8 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
     defended_.insert(id);
   else
     defended_.erase(id);
-  if (role.in_sync) {
-    log_ends_.forget_shortfall(id);
-    recreated_.erase(id);
-  }
+  if (role.in_sync) log_ends_.forget_shortfall(id);
   if (partition.has_leader()) superseded_.erase(id);
-  role.recreated = recreated_.contains(id);
   if (const auto conflict = conflicts_.find(id); conflict != conflicts_.end()) {
     if (conflict->second.epoch != partition.leader_epoch || role.standing == ConflictStanding::kUnsupported)
       conflicts_.erase(conflict);
@@ -126,7 +121,6 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
 void ReplicaRoles::add(Step& step, const TopicPartition& id, Opened opened) {
   const std::string& topic = replicas_.table().log(id).topic;
   const TopicOptions options = replicas_.options_of(topic);
-  if (opened.verdict && opened.verdict->missing) recreated_.insert(id);
   if (opened.superseded) superseded_.insert(id);
   opened.log->update_options(options.log);  // they may have changed meanwhile
   PartitionLane& lane = replicas_.lane_of(id);
@@ -191,6 +185,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     }
     taken.leads = role.leader == p_.self;
     defence.observe(role.standing, role.in_sync, taken.leads);
+    if (role.in_sync) partition->log().damage().set_replaces_missing_log(false);
     defence.set_given_up(std::move(role.given_up));
     if (taken.leads)
       partition->lead(role.term, high_watermark);
@@ -216,7 +211,8 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
           defence.uncommitted_before(role.term.epoch, partition->high_watermark(), log.log_end());
       taken.log_end->unconfirmed = !partition->role().is_current();
       // Until the new log has been in sync, the former disk may have more.
-      taken.log_end->missing = role.recreated && (log.log_end() == Offset(0) || !role.member);
+      taken.log_end->missing =
+          log.damage().replaces_missing_log() && (log.log_end() == Offset(0) || !role.member);
     }
   }
   p_.lane.run([this, hold = std::move(hold), id, role = std::move(role), taken = std::move(taken)]() mutable {
@@ -286,7 +282,6 @@ void ReplicaRoles::forget(const TopicPartition& id) {
   log_ends_.forget_shortfall(id);
   conflicts_.erase(id);
   defended_.erase(id);
-  recreated_.erase(id);
   superseded_.erase(id);
   unfollow(id);
 }

@@ -64,7 +64,6 @@ class ReplicaRoles {
   std::map<TopicPartition, Conflict>
       conflicts_;  // until the metadata shows that the controller has seen them
   std::set<TopicPartition> defended_, superseded_;
-  std::set<TopicPartition> recreated_;  // in the place of a missing log, and not in sync since
   DelayedRemovals late_reports_{p_.lane};
   bool shutting_down_ = false;
 };

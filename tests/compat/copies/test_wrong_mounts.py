@@ -145,7 +145,8 @@ def test_an_outdated_disk_leads_a_reassignment_only_on_request(context, records)
     expect_served(cluster, "orders", [*earlier, write(cluster.brokers[2], "orders", b"after the loss")])
 
 
-def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context):
+@pytest.mark.parametrize("restart", [None, "stop", "kill9"])
+def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context, restart):
     cluster = new_cluster(context, 2, SMALL_FETCHES).start()
     leader, follower = cluster.brokers.values()
     acknowledged = filled_topic(cluster, "orders", [1, 2])
@@ -155,11 +156,31 @@ def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context):
         unmount(broker.data)
         broker.start()
         wait_until_copying(follower, "orders", acknowledged)
+        if restart and broker is follower:
+            getattr(follower, restart)()
+            follower.start()
     wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
     end_throttle(follower, "orders")
     leader.stop()
     mount(leader.data)
     leader.start()
+    expect_served(cluster, "orders", acknowledged)
+
+
+def test_a_rebuilt_replica_no_longer_counts_as_a_missing_disk(context):
+    cluster = new_cluster(context, 2).start()
+    leader, follower = cluster.brokers.values()
+    acknowledged = filled_topic(cluster, "orders", [1, 2])
+    follower.stop()
+    unmount(follower.data)
+    follower.start()
+    cluster.in_sync("orders", 2)
+    follower.stop()
+    (follower.data / ".kafka_cleanshutdown").unlink()  # so it leaves the ELR
+    leader.stop()
+    unmount(leader.data)
+    for broker in (follower, leader):
+        broker.start()
     expect_served(cluster, "orders", acknowledged)
 
 
