@@ -1,6 +1,7 @@
 #include "server/storage.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -189,6 +190,31 @@ Status check_metadata_place(io::FileSystem& files, const NodeOptions& options,
   return {};
 }
 
+// A voter contacts the addresses in its log, whatever the configuration says. So the copies of a quorum would join the original.
+// A voter that moves within its cluster still has another voter, or an alias, among its bootstrap servers.
+Status check_not_copied(const NodeOptions& options, const VoterSet& stored) {
+  if (stored.size() < 2 || !stored.find(options.node_id)) return {};
+  const auto is_bootstrap = [&](const io::Endpoint& at) {
+    return std::ranges::find(options.bootstrap_controllers, at) != options.bootstrap_controllers.end();
+  };
+  const auto own = std::ranges::find_if(options.advertised_controllers, is_bootstrap, &Listener::address);
+  if (own == options.advertised_controllers.end()) return {};
+  std::vector<std::string> addresses;
+  for (const auto& [id, voter] : stored.nodes()) {
+    for (const VoterEndpoint& endpoint : voter.endpoints) {
+      const io::Endpoint at{endpoint.host, endpoint.port};
+      if (is_bootstrap(at)) return {};
+      addresses.push_back(at.text());
+    }
+  }
+  return invalid_config(fmt::format(
+      "the metadata log in {} has its voters at {}, but this voter is now at {}, and "
+      "controller.quorum.bootstrap.servers names none of them. A copy of a cluster would join the original "
+      "there: see docs/operate/backup.md#on-other-machines. If you only change addresses, restart one voter "
+      "at a time, and keep the former addresses in that key until all have moved",
+      options.metadata_log_dir, fmt::join(addresses, ", "), own->address.text()));
+}
+
 // The levels that formatting chose. They count only for a node that is sure to begin the cluster.
 Status check_bootstrap_levels(io::FileSystem& files, const NodeOptions& options) {
   if (!options.is_controller || !other_controllers(options).empty()) return {};
@@ -234,6 +260,7 @@ Status check_storage(io::FileSystem& files, const NodeOptions& options, config::
   const std::string& own = (*properties)->cluster_id;
   if (stored.cluster_id && !own.empty())
     TRY(check_cluster_id(*stored.cluster_id, own, options.metadata_log_dir));
+  TRY(check_not_copied(options, stored.voters));
   return check_supported(stored.features);
 }
 

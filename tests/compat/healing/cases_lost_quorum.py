@@ -4,13 +4,14 @@ import os
 import shutil
 import socket
 
+from compat.copies.nodes import try_start
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.batches import batch
 from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case
 from harness.cluster import Cluster, format_storage, kill_together
 from harness.commands import answer, moldau, moldau_json, reasons
-from harness.processes import run
+from harness.processes import free_port, run
 from harness.topics import append, create, create_on, folders, reassigned, topic_metadata
 from harness.waiting import wait_until
 
@@ -353,3 +354,43 @@ def a_standalone_voter_stops_while_it_waits_for_a_silent_bootstrap_server(contex
             node.stop(15)
         node.start()
     assert "does not respond" in node.log.read_text()
+
+
+def stop_with_all_voters_stored(nodes):
+    """A topic that a node shows follows the last change of the voters in its log."""
+    for node in nodes:
+        wait_until(lambda at=node: "orders" in moldau(at, "topic", "list").stdout, 30, "the topic")
+    kill_together(*nodes)
+
+
+@case(within=180)
+def a_copy_of_a_dynamic_quorum_stays_apart_from_the_original(context):
+    original, *nodes = three_voters(context, dynamic=True)
+    stop_with_all_voters_stored(nodes)
+    copy = Cluster(context, ["moldau"] * 3, controller=None, dynamic=True, prefix="copy")
+    for number, node in copy.brokers.items():
+        shutil.copytree(original.brokers[number].data, node.data)
+        node.formatted = False
+    start(*nodes)
+    for node in copy.brokers.values():
+        assert not try_start(node) and "would join the original" in node.log_tail()
+
+    first, *others = copy.brokers.values()
+    on_node(first, "quorum", "recover", *node_files(*others))
+    for node in others:
+        (node.data / METADATA).rename(node.folder / METADATA)
+    start(first, *others)
+    for node in others:
+        add_voter(first, node)
+    assert_whole(copy)
+    assert read(original, "orders") == ["a", "b"]
+
+
+@case(within=120)
+def a_dynamic_voter_moves_to_another_address(context):
+    cluster, *nodes = three_voters(context, dynamic=True)
+    stop_with_all_voters_stored(nodes)
+    moved, former, new = nodes[0], f"127.0.0.1:{nodes[0].controller_port}", f"127.0.0.1:{free_port()}"
+    moved.properties = {key: value.replace(former, new) for key, value in moved.properties.items()}
+    start(*nodes)
+    wait_until(lambda: new in moldau(cluster, "quorum", "describe", check=False).stdout, 30, "the new address")
