@@ -37,6 +37,11 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
     queries.push_back({name.topic, name.partition, kLatest});
     if (by_time) queries.push_back({name.topic, name.partition, range.from.number});
   }
+  // First, so that a higher offset here proves an open transaction, and not just a later append.
+  std::vector<FoundOffset> uncommitted;
+  if (range.stop_at_end && range.reader.read_committed) {
+    TRY_ASSIGN(uncommitted, await_offsets(cluster, queries));
+  }
   TRY_ASSIGN(const auto found, await_offsets(cluster, queries, range.reader.read_committed));
   for (size_t i = 0; i < found.size(); ++i)
     if (found[i].error != ErrorCode::kNone)
@@ -49,6 +54,9 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
     Reader::Position& position = positions.try_emplace(name, Reader::Position{first}).first->second;
     if (!range.stop_at_end) continue;
     position.stop = end;
+    if (!uncommitted.empty() && uncommitted[i + 1].offset > end)
+      warn(fmt::format("{}-{}: reading stops at offset {} of {}, because a transaction is open there",
+                       name.topic, name.partition, end, uncommitted[i + 1].offset));
     if (position.next > end)
       warn(fmt::format("{}-{}: offset {} is beyond the end offset {}", name.topic, name.partition,
                        position.next, end));

@@ -7,7 +7,7 @@ from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call, new_producer_id
 from harness.cluster import Cluster
-from harness.commands import txn
+from harness.commands import moldau, txn
 from harness.kafka_tools import format_at_default_levels, tool
 from harness.processes import run
 from harness.rdkafka import read_to_end
@@ -34,6 +34,10 @@ def hanging(cluster, options=f"--topic {TOPIC}"):
 
 def committed(cluster, partition):
     return list(read_to_end(cluster, TOPIC, partition, "read_committed")[0].values())
+
+
+def export(cluster):
+    return moldau(cluster, "consume", TOPIC, "--exit", "--isolation", "read_committed")
 
 
 class Transactions:
@@ -123,6 +127,7 @@ def check_find_hanging(scene):
 
 def check_abort(scene):
     cluster, abort = scene.cluster, f"abort --topic {TOPIC}"
+    assert "orders-0: reading stops at offset 0 of 3, because a transaction is open" in export(cluster).stderr
     for wrong in ("-p 0", "-p 0 --producer-id 1", "-p 0 --start-offset -1", "-p 0 --start-offset ''", "-p '' --start-offset 0",
                   "-p 0 --start-offset 0 --producer-id 1 --producer-epoch 0 --coordinator-epoch 0"):
         txn(cluster, f"{abort} {wrong}", 2)
@@ -141,6 +146,7 @@ def check_abort(scene):
     assert committed(cluster, 1) == []
     txn(cluster, f"{abort} -p 1 --producer-id {scene.recent} --producer-epoch 0 --coordinator-epoch -1")
     assert committed(cluster, 1) == [b"plain"]
+    assert export(cluster).stderr == ""
     assert hanging(cluster, f"--topic {TOPIC} --max-transaction-timeout 0") == []
 
     with_epoch = f"{abort} -p 1 --producer-id {scene.recent} --coordinator-epoch 0 --producer-epoch"
