@@ -307,11 +307,14 @@ io::IoStatus LogTruncator::remove_everything(const RestartState& state, WallMs n
                                              TruncatedBatches batches) {
   SegmentSet& segments = log_.segments;
   const auto epochs = state.epochs.entries();
+  LogDamage remaining = LogDamage::from_rows(log_.damage.rows());  // what is known of the log as a whole
+  remaining.forget(Offset(0), kBeyondAnyOffset);
   TRY(log_.manifest->apply([&](LogManifest& manifest) {
     manifest.begin_restart({state.log_start,
                             state.start,
                             std::min(segments.cleaned_to(), std::optional(state.start)),
-                            {epochs.begin(), epochs.end()}},
+                            {epochs.begin(), epochs.end()},
+                            remaining.rows()},
                            state.producer_snapshot);
   }));
   // What retention has dropped must not come back in front of the new segment, or behind it.
