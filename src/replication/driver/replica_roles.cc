@@ -212,7 +212,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
       taken.log_end->unconfirmed = !partition->role().is_current();
       // Until the new log has been in sync, the former disk may have more.
       taken.log_end->missing =
-          log.damage().replaces_missing_log() && (log.log_end() == Offset(0) || !role.member);
+          log.damage().replaces_missing_log() && (log.log_end() == Offset(0) || !role.clean_member);
     }
   }
   p_.lane.run([this, hold = std::move(hold), id, role = std::move(role), taken = std::move(taken)]() mutable {

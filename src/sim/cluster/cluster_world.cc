@@ -323,7 +323,7 @@ std::vector<PartitionName> ClusterWorld::awaiting_operator() {
       // The topic may have been created while the broker was down, and assigned to the disk that it had lost.
       const bool may_be_on_lost_disk = by_id(broker)->has_lost_disk && ledger.committed_end() == 0;
       const bool may_be_half_copied =
-          (by_id(broker)->has_lost_disk || was_deleted) && !p->is_member(BrokerId(broker)) &&
+          (by_id(broker)->has_lost_disk || was_deleted) && !p->is_clean_member(BrokerId(broker)) &&
           std::cmp_less_equal(p->isr.size() + p->elr.size(), std::max<int>(p->slack, 1));
       return may_be_on_lost_disk || may_be_half_copied || (was_deleted && sight->second.log_end == 0);
     };

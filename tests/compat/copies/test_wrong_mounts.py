@@ -1,6 +1,7 @@
 """A disk is absent, or is mounted, at the worst moment."""
 import contextlib
 import re
+import signal
 
 import pytest
 
@@ -8,8 +9,10 @@ from compat.copies.two_disks import directories, disk_of, expect_offline, with_t
 from compat.copies.nodes import SMALL_FETCHES, TWO_IN_SYNC, end_throttle, filled_topic, mount, new_cluster, throttle, unmount, wait_until_copying
 from compat.copies.records import PATIENCE_S, expect_served, served, try_write, write, write_many
 from harness.bodies_admin import BROKER
-from harness.client import Closed
+from harness.client import Closed, Connection
+from harness.cluster import kill_together, stalled
 from harness.commands import moldau
+from harness.metadata_log import MetadataLog
 from harness.topics import alter_configs, create, create_on
 from harness.waiting import wait_until
 
@@ -21,6 +24,13 @@ def only_replica(context, brokers=1):
     create(cluster.start(), "orders", [1], configs=TWO_IN_SYNC)
     directories(cluster, "orders")
     return cluster, broker, disk_of(broker, "orders"), write_many(broker, "orders")
+
+
+def active_brokers(cluster):
+    with Connection(cluster.controller.port) as connection:
+        log = MetadataLog(connection)
+        log.follow()
+        return set(filter(log.image.is_active, cluster.brokers))
 
 
 def test_the_empty_target_of_a_reassignment_does_not_replace_a_missing_disk(context):
@@ -145,11 +155,12 @@ def test_an_outdated_disk_leads_a_reassignment_only_on_request(context, records)
     expect_served(cluster, "orders", [*earlier, write(cluster.brokers[2], "orders", b"after the loss")])
 
 
-@pytest.mark.parametrize("restart", [None, "stop", "kill9"])
-def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context, restart):
+@pytest.mark.parametrize(("restart", "log_start"), [(None, 0), ("stop", 0), ("kill9", 0), ("kill9", 10)])
+def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context, restart, log_start):
     cluster = new_cluster(context, 2, SMALL_FETCHES).start()
     leader, follower = cluster.brokers.values()
-    acknowledged = filled_topic(cluster, "orders", [1, 2])
+    acknowledged = filled_topic(cluster, "orders", [1, 2])[log_start:]
+    leader.call("DeleteRecords", 1, {"topics": [{"name": "orders", "partitions": [{"partition_index": 0, "offset": log_start}]}], "timeout_ms": 30_000})
     throttle(follower, "orders")
     for broker in (follower, leader):
         broker.stop()
@@ -160,6 +171,33 @@ def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context, restart):
             getattr(follower, restart)()
             follower.start()
     wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
+    end_throttle(follower, "orders")
+    leader.stop()
+    mount(leader.data)
+    leader.start()
+    expect_served(cluster, "orders", acknowledged)
+
+
+def test_a_half_rebuilt_member_of_a_quorum_topic_counts_as_a_missing_disk(context):
+    cluster = new_cluster(context, 3, SMALL_FETCHES).start()
+    leader, follower, lagging = cluster.brokers.values()
+    create(cluster, "orders", [1, 2, 3], configs=TWO_IN_SYNC | {"quorum.required.acks": "2"})
+    acknowledged = write_many(leader, "orders", 10)
+    throttle(follower, "orders")
+    lagging.process.signal(signal.SIGSTOP)
+    acknowledged += write_many(leader, "orders")
+    with stalled(leader):  # it proposes no ISR between the two deaths, so both followers stay members
+        kill_together(follower, lagging)
+        wait_until(lambda: active_brokers(cluster) == {1}, PATIENCE_S, "both fenced")
+    cluster.in_sync("orders", 1)
+    unmount(follower.data)
+    follower.start()
+    wait_until_copying(follower, "orders", acknowledged)
+    leader.stop()
+    unmount(leader.data)
+    for broker in (leader, lagging):
+        broker.start()
+    wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "all reports")
     end_throttle(follower, "orders")
     leader.stop()
     mount(leader.data)
