@@ -34,10 +34,11 @@ AwaitedReports awaited(const TopicPartition& which, const UncleanRecovery& recov
     else
       result.waits_for.push_back(awaited_log_end(replica.id, replica.broker && !replica.broker->fenced));
   }
-  if (const UncleanRecovery::Replica* best = recovery.best(); best && !best->electable)
+  if (recovery.may_be_on_missing_disks()) {
+    if (result.waits_for.empty()) result.waits_for.emplace_back(kMissingDirectory);
+  } else if (const UncleanRecovery::Replica* best = recovery.best(); best && !best->electable) {
     result.waits_for.push_back(awaited_activation(best->id));
-  if (result.waits_for.empty() && recovery.may_be_on_missing_disks())
-    result.waits_for.emplace_back(kMissingDirectory);
+  }
   return result;
 }
 
