@@ -191,27 +191,29 @@ Status check_metadata_place(io::FileSystem& files, const NodeOptions& options,
 }
 
 // A voter contacts the addresses in its log, whatever the configuration says. So the copies of a quorum would join the original.
-// A voter that moves within its cluster still has another voter, or an alias, among its bootstrap servers.
+// A voter that moves within its cluster still has another voter, or an alias, in its configuration.
 Status check_not_copied(const NodeOptions& options, const VoterSet& stored) {
   if (stored.size() < 2 || !stored.find(options.node_id)) return {};
-  const auto is_bootstrap = [&](const io::Endpoint& at) {
-    return std::ranges::find(options.bootstrap_controllers, at) != options.bootstrap_controllers.end();
+  std::vector<io::Endpoint> configured = options.bootstrap_controllers;
+  for (const Voter& voter : options.voters) configured.push_back(voter.address);
+  const auto is_configured = [&](const io::Endpoint& at) {
+    return std::ranges::find(configured, at) != configured.end();
   };
-  const auto own = std::ranges::find_if(options.advertised_controllers, is_bootstrap, &Listener::address);
+  const auto own = std::ranges::find_if(options.advertised_controllers, is_configured, &Listener::address);
   if (own == options.advertised_controllers.end()) return {};
   std::vector<std::string> addresses;
   for (const auto& [id, voter] : stored.nodes()) {
     for (const VoterEndpoint& endpoint : voter.endpoints) {
       const io::Endpoint at{endpoint.host, endpoint.port};
-      if (is_bootstrap(at)) return {};
+      if (is_configured(at)) return {};
       addresses.push_back(at.text());
     }
   }
   return invalid_config(fmt::format(
-      "the metadata log in {} has its voters at {}, but this voter is now at {}, and "
-      "controller.quorum.bootstrap.servers names none of them. A copy of a cluster would join the original "
-      "there: see docs/operate/backup.md#on-other-machines. If you only change addresses, restart one voter "
-      "at a time, and keep the former addresses in that key until all have moved",
+      "the metadata log in {} has its voters at {}, but this voter is now at {}, and its configuration names "
+      "none of them. A copy of a cluster would join the original there: see "
+      "docs/operate/backup.md#on-other-machines. If you only change addresses, restart one voter at a time, "
+      "and keep the former addresses in controller.quorum.bootstrap.servers until all have moved",
       options.metadata_log_dir, fmt::join(addresses, ", "), own->address.text()));
 }
 

@@ -373,7 +373,12 @@ def a_copy_of_a_dynamic_quorum_stays_apart_from_the_original(context):
         node.formatted = False
     start(*nodes)
     for node in copy.brokers.values():
-        assert not try_start(node) and "would join the original" in node.log_tail()
+        assert not try_start(node) and "would join the original" in node.process.output()
+    usual = dict(node.properties)  # a quorum that was static can still have the key of its voters
+    addresses = node.properties.pop("controller.quorum.bootstrap.servers").split(",")
+    node.properties["controller.quorum.voters"] = ",".join(f"{number}@{at}" for number, at in enumerate(addresses, 1))
+    assert not try_start(node) and "would join the original" in node.process.output()
+    node.properties = usual
 
     first, *others = copy.brokers.values()
     on_node(first, "quorum", "recover", *node_files(*others))
