@@ -6,7 +6,11 @@
 #include "protocol/messages/controller_registration.h"
 
 namespace moldau {
-namespace {}
+namespace {
+
+constexpr Duration kWaitForImage = std::chrono::seconds(5);
+
+}  // namespace
 
 ControllerRegistrar::ControllerRegistrar(io::Runtime& runtime, ports::ControllerPort& controller,
                                          const ControllerOptions& options)
@@ -16,6 +20,7 @@ void ControllerRegistrar::apply(ImageChange change, io::Task done) {
   if (change.delta->controllers.contains(options_.node_id)) {
     const ControllerRegistration* known = change.image->controllers().find(options_.node_id);
     registered_ = known && known->incarnation == options_.incarnation;
+    timer_.cancel();
   }
   may_register_ = change.image->metadata_version().controller_registration;
   register_if_due();
@@ -48,13 +53,14 @@ void ControllerRegistrar::register_if_due() {
           [this](const auto& answer) { answered(answer ? Status() : std::unexpected(answer.error())); }));
 }
 
+// Only the image proves the registration: another process with this id may have replaced it before the response arrives.
 void ControllerRegistrar::answered(const Status& outcome) {
   in_flight_ = false;
-  registered_ = outcome.has_value();
   if (registered_) return;
-  runtime_.logger().limited(io::Level::kWarn, "controller",
-                            "not registered with the active controller: " + outcome.error().message);
-  timer_ = lane_.after(kRetry.delay(failures_++, lane_.clock().now()), [this] {
+  if (!outcome)
+    runtime_.logger().limited(io::Level::kWarn, "controller",
+                              "not registered with the active controller: " + outcome.error().message);
+  timer_ = lane_.after(outcome ? kWaitForImage : kRetry.delay(failures_++, lane_.clock().now()), [this] {
     timer_.cancel();
     register_if_due();
   });

@@ -34,7 +34,7 @@ class ControllerRegistrar final : public ImageSubscriber, public RaftListener {
   const ControllerOptions& options_;
   bool led_by_another_ = false;
   bool may_register_ = false;  // the metadata version knows of controllers
-  bool registered_ = false;    // as the image says, or as the active controller has answered
+  bool registered_ = false;    // as the image says
   bool in_flight_ = false;
   int failures_ = 0;
   io::Timer timer_;

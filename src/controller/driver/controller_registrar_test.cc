@@ -112,5 +112,16 @@ TEST_F(RegistrarTest, ARegistrationThatIsRemovedOrAnothersIsMadeAgain) {
   EXPECT_EQ(asked(), 3u);
 }
 
+TEST_F(RegistrarTest, ARegistrationThatIsReplacedBeforeItsResponseIsMadeAgain) {
+  level(33);
+  led_by(kAnother);
+  registered({7, 7});
+  registered({8, 8});
+  ASSERT_EQ(asked(), 1u);
+  controller.controller_registrations[0].succeed({});
+  runtime.advance(6s);
+  EXPECT_EQ(asked(), 2u);
+}
+
 }  // namespace
 }  // namespace moldau
