@@ -160,7 +160,8 @@ def test_a_half_rebuilt_replica_counts_as_a_missing_disk(context, restart, log_s
     cluster = new_cluster(context, 2, SMALL_FETCHES).start()
     leader, follower = cluster.brokers.values()
     acknowledged = filled_topic(cluster, "orders", [1, 2])[log_start:]
-    leader.call("DeleteRecords", 1, {"topics": [{"name": "orders", "partitions": [{"partition_index": 0, "offset": log_start}]}], "timeout_ms": 30_000})
+    deleted = {"name": "orders", "partitions": [{"partition_index": 0, "offset": log_start}]}
+    leader.call("DeleteRecords", 1, {"topics": [deleted], "timeout_ms": 30_000})
     throttle(follower, "orders")
     for broker in (follower, leader):
         broker.stop()
