@@ -22,6 +22,12 @@ class RawProducer:
                       lambda response: response["responses"][0]["partition_responses"][0])
         self.sequence += 1
 
+    def commit_offset(self, group, offset):
+        self._request("FindCoordinator", 3, {"key": group})
+        topics = [{"name": self.topic, "partitions": [{"partition_index": 0, "committed_offset": offset}]}]
+        self._request("TxnOffsetCommit", 5, {"transactional_id": self.name, "group_id": group, "topics": topics, **self.ids},
+                      lambda response: response["topics"][0]["partitions"][0])
+
     def end(self, commit):
         self._adopt(self._request("EndTxn", 5, {"transactional_id": self.name, "committed": commit, **self.ids}))
 

@@ -272,6 +272,9 @@ void handle_describe_transactions(Services& services, Call call) {
 void handle_list_transactions(Services& services, Call call) {
   auto request = call.decode<protocol::ListTransactionsRequest>();
   if (!request) return;
+  if (!request->idle_transactions.empty() &&
+      !require(services, call, AclOperation::kClusterAction, ResourceType::kCluster, kClusterResource))
+    return;
   ports::Kept<protocol::ListTransactionsRequest> kept{std::move(*request), call.take_frame(), {}};
   io::Lane& lane = call.lane();
   services.broker->transactions.list(

@@ -44,6 +44,7 @@ class HostedTransactions final : public Shard {
 
   explicit HostedTransactions(Parts parts) : p_(std::move(parts)) {}
 
+  const ShardIdentity& identity() const { return p_.identity; }
   const TransactionShard& shard() const { return shard_; }
   void submit(ShardOperation& operation, Request request, std::optional<ProducerId> fresh_id = std::nullopt);
 

@@ -80,11 +80,14 @@ TransactionCoordinator::TransactionCoordinator(Parts parts)
     state.markers = std::make_unique<MarkerSender>(channel, *this, state.counts);
     state.verifier =
         std::make_unique<TransactionVerifier>(channel, *this, state.counts, p_.options.add_backoff);
-    p_.partitions.lane(lanes_.size() - 1).host()->verify_transaction =
-        [&verifier = *state.verifier](TransactionalWriter writer, NamedPartition partition,
-                                      std::move_only_function<void(ErrorCode)> done) {
-          verifier.verify(std::move(writer), std::move(partition), std::move(done));
-        };
+    PartitionLane& partitions = p_.partitions.lane(lanes_.size() - 1);
+    state.hanging = std::make_unique<HangingTransactions>(
+        HangingTransactions::Parts{channel, partitions, p_.group_shards, *this, p_.options.max_timeout_ms});
+    partitions.host()->verify_transaction = [&verifier = *state.verifier](
+                                                TransactionalWriter writer, NamedPartition partition,
+                                                std::move_only_function<void(ErrorCode)> done) {
+      verifier.verify(std::move(writer), std::move(partition), std::move(done));
+    };
   }
 }
 
@@ -110,6 +113,7 @@ void TransactionCoordinator::apply(const ImageChange& change) {
       state.older_broker = older_broker;
       state.markers->on_image(image);
       state.verifier->on_image(image);
+      state.hanging->on_image(image);
     });
   }
   shards_.apply(change);
@@ -122,6 +126,7 @@ void TransactionCoordinator::close(io::Task done) {
         [this](size_t lane, io::Task finished) {
           lanes_[lane]->markers->close();
           lanes_[lane]->verifier->close();
+          lanes_[lane]->hanging->close();
           finished();
         },
         std::move(done));

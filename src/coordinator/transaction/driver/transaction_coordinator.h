@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "coordinator/runtime/coordinator_runtime.h"
+#include "coordinator/transaction/driver/hanging_transactions.h"
 #include "coordinator/transaction/driver/hosted_transactions.h"
 #include "coordinator/transaction/driver/transaction_verifier.h"
 
@@ -63,6 +64,7 @@ class TransactionCoordinator final : public ports::TransactionsPort {
     metrics::TransactionCounts counts;
     std::unique_ptr<MarkerSender> markers;
     std::unique_ptr<TransactionVerifier> verifier;
+    std::unique_ptr<HangingTransactions> hanging;
   };
 
   const LaneState& state_of(const io::Lane& lane) const;

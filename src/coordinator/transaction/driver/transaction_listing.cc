@@ -1,12 +1,15 @@
 // TransactionCoordinator: DescribeTransactions and ListTransactions (KIP-664, KIP-994, KIP-1152).
 #include <re2/re2.h>
 
+#include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
 #include "base/java_regex.h"
 #include "coordinator/common/regex_cost.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
+#include "coordinator/transaction/owner_search.h"
 #include "ports/self_contained.h"
 
 namespace moldau {
@@ -61,6 +64,7 @@ class ListFilter {
   }
 
   bool valid() const { return valid_; }
+  const ListTransactionsRequest& request() const { return request_.message; }
 
   std::vector<std::string_view> unknown_states() const {
     std::vector<std::string_view> out;
@@ -130,6 +134,9 @@ void TransactionCoordinator::list(io::Lane& from, ports::Kept<ListTransactionsRe
       from, shards_.led_places(from),
       [filter](HostedTransactions& hosted, ShardOperation& operation, size_t /*index*/) -> Result<Listed> {
         ListTransactionsResponse part;
+        if (!filter->request().idle_transactions.empty())
+          part.coordinators.push_back({hosted.identity().partition.value, hosted.identity().epoch.value,
+                                       owned_transactions(hosted.shard(), filter->request())});
         const WallMs now_ms = operation.now().wall_ms;
         for (const auto& [id, metadata] : hosted.shard().ids()) {
           if (filter->matches(id, metadata, now_ms))
@@ -142,11 +149,12 @@ void TransactionCoordinator::list(io::Lane& from, ports::Kept<ListTransactionsRe
         response.unknown_state_filters = filter->unknown_states();
         auto& all = response.transaction_states;
         for (const Result<Listed>& part : parts) {
-          if (part)
-            all.insert(all.end(), part->message.transaction_states.begin(),
-                       part->message.transaction_states.end());
-          else if (part.error().code != ErrorCode::kNotCoordinator)  // the next coordinator lists its ids
+          if (part) {
+            std::ranges::copy(part->message.transaction_states, std::back_inserter(all));
+            std::ranges::copy(part->message.coordinators, std::back_inserter(response.coordinators));
+          } else if (part.error().code != ErrorCode::kNotCoordinator) {  // the next coordinator lists its ids
             return done(fail(part.error().code));
+          }
         }
         done(ports::self_contained(std::move(response)));
       });
