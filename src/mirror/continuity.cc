@@ -97,6 +97,11 @@ Result<Continuity::Admitted> Continuity::admit(const LocalLog& local, const Sour
         fmt::format("the copy was behind for longer than delete.retention.ms={}, so the source may have "
                     "removed tombstones after offset {}",
                     synced_.delete_retention_ms, local.end.value));
+  if (batches.lacks_records && local.end < synced_.end &&
+      synced_.delete_retention_ms != Synced::kNotCompacted)
+    return contradiction(
+        fmt::format("the copy has lost offsets {} to {}, and the source may have removed tombstones there",
+                    local.end.value, synced_.end.value - 1));
   return admitted;
 }
 
@@ -104,7 +109,7 @@ Status Continuity::on_contact(const LocalLog& local, WallMs at_ms) {
   if (!is_confirmed()) return {};
   if (!goal_ || local.committed >= source_.end) goal_ = {source_.end, at_ms};
   if (local.committed >= goal_->offset) {
-    synced_ = {goal_->at_ms, local.delete_retention_ms};
+    synced_ = {goal_->at_ms, local.delete_retention_ms, goal_->offset};
     goal_ = {source_.end, at_ms};
   }
   if (local.end != source_.end) return {};

@@ -54,6 +54,16 @@ TEST_F(ContinuityTest, AGapIsRefusedAfterTheRetentionOfTombstonesAndAfterTheCloc
   EXPECT_FALSE(admit(kSyncedAt + 1001));
 }
 
+TEST_F(ContinuityTest, ACopyThatHasLostRecordsTakesNoGapInThem) {
+  confirm();
+  LocalLog complete = local_;
+  complete.committed = complete.end = source_.end;
+  ASSERT_TRUE(continuity_.on_contact(complete, kSyncedAt));
+  EXPECT_FALSE(admit());
+  batches_.lacks_records = false;
+  EXPECT_TRUE(admit());
+}
+
 TEST_F(ContinuityTest, ACopyThatStaysBehindIsAsRecentAsTheLastEndThatItReached) {
   confirm();
   ASSERT_TRUE(continuity_.on_contact(local_, kSyncedAt + 100));

@@ -85,7 +85,7 @@ protocol::ReportMirrorRequest unreported_progress(const ClusterImage& image,
       request.partitions.push_back({id.topic_id, id.partition.value, progress.leader_epoch.value,
                                     progress.generation, progress.failure, synced.at_ms,
                                     synced.delete_retention_ms, seal.stop.value, seal.last.value,
-                                    seal.epoch.value, progress.disproves_divergence});
+                                    seal.epoch.value, progress.disproves_divergence, synced.end.value});
     }
   }
   return request;

@@ -1,6 +1,7 @@
 // Synced: when a mirrored partition last had every record of its source. Later tombstones stay there for the limit that applied then,
 // so raising delete.retention.ms afterwards brings none back.
 #pragma once
+#include "base/ids.h"
 #include "base/time.h"
 
 namespace moldau::mirror {
@@ -10,6 +11,7 @@ struct Synced {
 
   WallMs at_ms = 0;
   int64_t delete_retention_ms = kNotCompacted;  // the lowest since
+  Offset end{0};  // of the source then. The time says nothing about a log that ends before it
 };
 
 }  // namespace moldau::mirror

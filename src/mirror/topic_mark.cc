@@ -83,8 +83,8 @@ std::optional<Seal> TopicMark::seal(PartitionId partition) const {
 Synced TopicMark::synced(PartitionId partition) const {
   const std::string* value = configs.find(key_of(PartitionKey::kSynced, partition));
   if (!value) return {since_ms};
-  const auto fields = stored_fields(*value, 2);
-  return {stored_number(fields[0]), stored_number(fields[1])};
+  const auto fields = stored_fields(*value, 3);
+  return {stored_number(fields[0]), stored_number(fields[1]), Offset(stored_number(fields[2]))};
 }
 
 Error read_only_error(std::string_view topic, const TopicMark& mark) {

@@ -158,7 +158,8 @@ void take_partition(const Report::Partition& report, std::string_view topic, Top
     set(PartitionKey::kFailure, std::string(report.failure.substr(0, kLongestFailure)));
   if (report.disproves_divergence && !mark.divergence(index).empty()) set(PartitionKey::kDivergence, "");
   if (report.synced_ms >= 0)
-    set(PartitionKey::kSynced, fmt::format("{},{}", report.synced_ms, report.delete_retention_ms));
+    set(PartitionKey::kSynced,
+        fmt::format("{},{},{}", report.synced_ms, report.delete_retention_ms, report.synced_offset));
 }
 
 void take_partitions(const ClusterImage& image, const Report& request, WallMs now_ms, RecordBuffer& records) {

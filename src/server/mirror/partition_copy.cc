@@ -220,7 +220,7 @@ Progress PartitionCopy::tick() {
   progress.is_unchecked = continuity_.is_unchecked();
   const Synced synced = continuity_.synced(local), stored = mark_->synced(identity_.id.partition);
   const int64_t limit = synced.delete_retention_ms;
-  if (limit != stored.delete_retention_ms ||
+  if (limit != stored.delete_retention_ms || synced.end < stored.end ||
       std::abs(synced.at_ms - stored.at_ms) > std::max(limit / 8, kShortestSyncedStepMs))
     progress.synced = synced;
   if (progress.problem.empty() &&

@@ -1,4 +1,5 @@
 """Sources that are old, wrong, damaged or trimmed. Each test fails if the source gets a request that could change it."""
+import os
 import gzip
 import threading
 
@@ -134,6 +135,22 @@ def test_a_gap_that_may_hide_a_tombstone_or_a_marker_fails(context):
     mirror.until(lambda _: "424242" in str(moldau_json(mirror.target, "config describe topic late")))
     mirror.run("recover", code=1)
     mirror.partition("late", "delete.retention.ms=1", state="FAILED", high_watermark=3)
+
+
+def test_a_copy_that_has_lost_its_tail_takes_no_gap_there(context):
+    source, mirror = mirrored(context, t=three(configs=COMPACTED))
+    target, size = mirror.target, len(mirror.target.log_bytes("t"))
+    shorter = {**COMPACTED, "delete.retention.ms": "424242"}  # a new limit is stored at once
+    source.replace(t=three(configs=COMPACTED).add(b"tombstone"))
+    mirror.partition("t", high_watermark=4)
+    source.replace(t=three(configs=shorter).add(b"tombstone"))
+    mirror.until(lambda _: b",424242,4" in target.log_bytes("__cluster_metadata"))
+    target.kill9()
+    os.truncate(target.data / "t-0" / f"{0:020}.log", size)
+    target.make_crash_unclean()
+    source.replace(t=three(configs=shorter).add(b"x", at=9))
+    target.start()
+    mirror.partition("t", "has lost offsets 3 to 3", state="FAILED")
 
 
 def test_compaction_that_began_during_a_pause_counts(context):
