@@ -164,7 +164,7 @@ Result<std::string> recover_quorum(const RecoveryArguments& given, cli::Format f
   TRY_ASSIGN(const server::StoppedNode own, server::read_stopped_node(files, options));
   TRY_ASSIGN(const server::RecoveryRequest request, recovery_request(given, own.backup));
   TRY_ASSIGN(const server::RecoveryPlan plan, server::plan_recovery(options, request, random, now));
-  if (!given.dry_run) TRY(check_no_running_quorum(server::other_controllers(options)));
+  TRY(check_no_running_quorum(server::other_controllers(options)));
   std::optional<std::string> kept;
   if (!given.dry_run && plan.missing.empty()) {
     TRY_ASSIGN(kept, server::install_recovery(files, random, options, plan, now));

@@ -138,7 +138,8 @@ def a_recovery_is_refused_beside_a_working_quorum(context):
     first, second, _ = cluster.brokers.values()
     first.stop()
     eventually(second, "topic", "create", "late")
-    assert "leads a working quorum" in on_node(first, "quorum", "recover", "--without", "2,3", code=1)
+    for options in (["--dry-run"], []):
+        assert "leads a working quorum" in on_node(first, "quorum", "recover", "--without", "2,3", *options, code=1)
     assert topic_metadata(first.start(), "late")["error_code"] == 0
 
 
