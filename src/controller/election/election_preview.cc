@@ -17,7 +17,8 @@ BrokerId previewed_winner(const ControllerView& view, const TopicPartition& whic
     const CleanElection election(view, which, partition, [](BrokerId) { return false; });
     if (election.candidate()) return election.candidate()->id;
   }
-  if (recovery.without_log() && std::ranges::none_of(recovery.replicas(), &ComparedReplica::electable))
+  const auto may_win = [&](const ComparedReplica& r) { return r.electable && (compares || r.kept_log); };
+  if (recovery.without_log() && std::ranges::none_of(recovery.replicas(), may_win))
     return recovery.without_log()->id;
   if (partition.awaits_log_ends()) {
     const LogEndElection election(view, which, partition);
@@ -29,8 +30,7 @@ BrokerId previewed_winner(const ControllerView& view, const TopicPartition& whic
     const UncleanRecovery::Replica* best = recovery.best_electable();
     return best ? best->id : kNoBroker;
   }
-  const auto first =
-      std::ranges::find_if(recovery.replicas(), [](const auto& r) { return r.electable && r.kept_log; });
+  const auto first = std::ranges::find_if(recovery.replicas(), may_win);
   return first == recovery.replicas().end() ? kNoBroker : first->id;
 }
 

@@ -109,7 +109,8 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
     role.term.offline = replicas_that_cannot_join(image, partition);
     return role;
   }
-  role.reports_log_end = !partition.has_leader() && partition.replicas.size() > 1;
+  role.reports_log_end =
+      !partition.has_leader() && (partition.replicas.size() > 1 || superseded_.contains(id));
   if (const BrokerRegistration* leader = image.broker(role.leader); leader && !leader->fenced) {
     if (const RegisteredListener* listener = leader->listener(p_.following.listener))
       role.at = io::Endpoint{listener->host, listener->port};
@@ -224,10 +225,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
 void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& role, const Taken& taken) {
   const HostedLog* hosted = replicas_.table().hosted(id);
   auto report = taken.log_end;
-  if (superseded_.contains(id)) {
-    if (!role.reports_log_end) report.emplace().leader_epoch = role.term.epoch.value;
-    if (report) report->missing = true;
-  }
+  if (report && superseded_.contains(id)) report->missing = true;
   if (report && hosted)
     log_ends_.set(id, *report);
   else

@@ -71,7 +71,9 @@ def an_only_replica_changes_to_the_log_that_was_given_up_only_on_request(context
     broker.stop()
     mount(disk)
     broker.start()
-    moldau(cluster, *expect_offline(cluster, "orders"))
+    election = expect_offline(cluster, "orders")
+    wait_until(lambda: str(len(first)) in moldau(cluster, *election, "--dry-run").stdout.split(), PATIENCE_S, "the log's end in the preview")
+    moldau(cluster, *election)
     expect_served(cluster, "orders", [*first, write(broker, "orders", b"with the first log")])
     moldau(cluster, "cluster", "health", "--wait", "--max-wait", PATIENCE_S)
 
