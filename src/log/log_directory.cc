@@ -18,6 +18,8 @@ constexpr std::string_view kFutureSuffix = "-future";
 constexpr std::string_view kStraySuffix = "-stray";
 constexpr std::string_view kRemoteIndexCache =
     "remote-log-index-cache";  // of tiered storage, not a partition
+// An empty file in a -delete directory. Every broker removes such a name when it loads the log.
+constexpr std::string_view kDeletionMark = "/partition.deleted";
 constexpr size_t kLongestName = 255;
 constexpr CheckpointKind kCheckpoints[] = {CheckpointKind::kRecoveryPoint, CheckpointKind::kHighWatermark,
                                            CheckpointKind::kLogStart, CheckpointKind::kCleaner};
@@ -354,6 +356,8 @@ Result<std::unique_ptr<Log>> LogDirectory::create(std::string_view topic, Partit
 Result<std::string> LogDirectory::rename(const std::string& name, LogDirectoryKind to, Uuid random_id) {
   const auto parsed = parse_partition_directory_name(name);
   if (!parsed) return fail(ErrorCode::kInvalidRequest, name + " isn't a partition's directory");
+  if (to == LogDirectoryKind::kDelete && files_.exists(path_of(name).append(kDeletionMark)).value_or(true))
+    to = LogDirectoryKind::kStray;  // an operator has saved it from an earlier deletion
   const std::string renamed = partition_directory_name(parsed->topic, parsed->partition, to, random_id);
   auto done = files_.rename(path_of(name), path_of(renamed));
   if (!done && done.error().kind == io::IoError::Kind::kNoSpace && to == LogDirectoryKind::kDelete)
@@ -363,6 +367,8 @@ Result<std::string> LogDirectory::rename(const std::string& name, LogDirectoryKi
   // Creating another one of that name syncs the root.
   if (done = files_.sync_dir(root_); !done && done.error().kind != io::IoError::Kind::kTooMany)
     return std::unexpected(broken("rename " + name, done.error()));
+  if (to == LogDirectoryKind::kDelete)
+    (void)files_.open(path_of(renamed).append(kDeletionMark), io::OpenMode::kCreate);
   return renamed;
 }
 

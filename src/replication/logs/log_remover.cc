@@ -97,18 +97,24 @@ bool LogRemover::was_removed(const ClusterImage& image, const FoundLog& log) con
 void LogRemover::dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why,
                          Renamed done) {
   if (!was_removed(image, log)) return rename_to_stray({root, log.name}, why, nullptr, std::move(done));
-  p_.logger.info(
-      "log",
-      fmt::format("deleting {}: {} while this broker was down", p_.directories.root(root).path_of(log.name),
-                  image.topic(*log.topic_id) ? "the replica was moved" : "its topic was deleted"));
+  auto on_renamed = [this, root, path = p_.directories.root(root).path_of(log.name),
+                     moved = image.topic(*log.topic_id) != nullptr,
+                     done = std::move(done)](const Result<std::string>& renamed) mutable {
+    if (!renamed) {
+      not_renamed(root, renamed.error());
+    } else if (renamed->ends_with("-stray")) {
+      const std::string cause = "was put back after its deletion";
+      p_.logger.warn("log", fmt::format("{} {}; renaming it to -stray", path, cause));
+      if (p_.unassigned.on_stray) p_.unassigned.on_stray({root, *renamed}, cause);
+    } else {
+      p_.logger.info("log", fmt::format("deleting {}: {} while this broker was down", path,
+                                        moved ? "the replica was moved" : "its topic was deleted"));
+      remove({root, *renamed}, p_.unassigned.delete_delay_ms);
+    }
+    done(renamed.has_value());
+  };
   p_.directories.rename({root, log.name}, LogDirectoryKind::kDelete, p_.random.uuid(), nullptr,
-                        [this, root, done = std::move(done)](const Result<std::string>& renamed) mutable {
-                          if (renamed)
-                            remove({root, *renamed}, p_.unassigned.delete_delay_ms);
-                          else
-                            not_renamed(root, renamed.error());
-                          done(renamed.has_value());
-                        });
+                        std::move(on_renamed));
 }
 
 void LogRemover::rename_to_stray(const Place& place, std::string_view why, std::unique_ptr<Log> log,

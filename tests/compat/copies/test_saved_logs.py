@@ -1,0 +1,19 @@
+"""An operator saves the directory of a topic that was deleted by mistake."""
+from compat.copies.records import PATIENCE_S, write_many
+from harness.commands import moldau
+from harness.topics import create_on, delete_on
+from harness.waiting import wait_until
+
+
+def test_a_log_that_is_renamed_back_is_not_deleted_again(context):
+    node = context.new_broker().start()
+    create_on(node, "orders", [1])
+    write_many(node, "orders")
+    records = node.log_bytes("orders")
+    delete_on(node, "orders")
+    deleted = wait_until(lambda: next(node.data.glob("orders-0.*-delete"), None), PATIENCE_S, "the renamed directory")
+    node.stop()
+    deleted.rename(node.data / "orders-0")
+    node.start()
+    wait_until(lambda: "-stray" in moldau(node, "storage", "damage", check=False).stdout, PATIENCE_S, "an unknown log")
+    assert [path.read_bytes() for path in node.data.glob("orders-0.*-stray/*.log")] == [records]
