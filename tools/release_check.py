@@ -13,6 +13,7 @@ import time
 from collections.abc import Mapping, Sequence
 
 from progress import showing, status_in
+from user_cache import CACHE
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CHECKS = {
@@ -45,9 +46,9 @@ def clean_commit(root: pathlib.Path) -> str | None:
 class ReleaseCheck:
     """Keeps the logs and outcomes of one commit."""
 
-    def __init__(self, root: pathlib.Path, commit: str, checks: Mapping[str, str]) -> None:
+    def __init__(self, root: pathlib.Path, commit: str, checks: Mapping[str, str], results: pathlib.Path) -> None:
         self.root, self.commit, self.checks = root, commit, checks
-        self.folder = root / "build" / "release-check" / commit[:12]
+        self.folder = results / commit[:12]
         self.folder.mkdir(parents=True, exist_ok=True)
 
     def outcome(self, name: str) -> Outcome:
@@ -72,7 +73,7 @@ class ReleaseCheck:
 
     def _execute(self, name: str) -> Outcome:
         log, started = self.folder / f"{name}.log", time.monotonic()
-        print(f"== {name} (output in {log.relative_to(self.root)})", flush=True)
+        print(f"== {name} (output in {log})", flush=True)
         # Such variables select another program, or fewer seeds and cases.
         environment = {key: value for key, value in os.environ.items()
                        if key == "MOLDAU_JOBS" or not key.startswith(("MOLDAU", "PYTEST_", "GTEST_"))}
@@ -105,7 +106,7 @@ def main() -> int:
     commit = clean_commit(ROOT)
     if commit is None:
         parser.error("commit your changes first, because the results belong to a commit")
-    release = ReleaseCheck(ROOT, commit, CHECKS)
+    release = ReleaseCheck(ROOT, commit, CHECKS, CACHE / "release-check")
     if not options.status:
         with contextlib.suppress(KeyboardInterrupt):
             release.run(options.names)

@@ -14,7 +14,7 @@ def root(tmp_path):
 
 
 def results(root, checks, *names):
-    release = ReleaseCheck(root, clean_commit(root), checks)
+    release = ReleaseCheck(root, clean_commit(root), checks, root / "build")
     release.run(names)
     return release.report(), [release.outcome(name).result for name in checks]
 
