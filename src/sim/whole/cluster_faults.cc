@@ -410,7 +410,7 @@ void ClusterFaults::jump_clock(Node& node) {
 
 void ClusterFaults::leave_half_dead(Node& node) {
   for (Node& each : c_.nodes()) each.ill = true;  // any leader may wait for it at first
-  if (node.running() && dice_.chance(40)) {
+  if (node.running() && (dice_.chance(40) || !can_spare_any_broker(c_))) {
     hung_ = &node;
     hang_disk(c_, node);
     lasting_ = "has a hung disk, node " + std::to_string(node.id) + ",";
@@ -447,7 +447,7 @@ void ClusterFaults::break_for_good(const std::set<int>& core) {
   // A leader that hears nobody takes its followers out of its ISR before it is fenced, and nobody else is left to lead, in
   // Kafka as here; but for eligible leader replicas (KIP-966).
   const bool deaf_may_lead = c_.plan().eligible_leaders && c_.plan().min_isr > 1;
-  auto kind = dice_.below(deaf_may_lead && c_.is_settled() ? 6 : 4);
+  auto kind = dice_.below(deaf_may_lead && c_.is_settled() && can_spare_any_broker(c_) ? 6 : 4);
   if (kind == 2 && !deaf_may_lead) kind = 1;
   switch (kind) {
     case 0:

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <utility>
+
 namespace moldau::sim {
 
 void hang_disk(ClusterWorld& cluster, ClusterWorld::Node& node) {
@@ -9,6 +12,14 @@ void hang_disk(ClusterWorld& cluster, ClusterWorld::Node& node) {
   cluster.stands_still(node, kLongerThanThePhase);
   node.machine->runtime().stall_disk(
       {"/data", cluster.world().now() + kLongerThanThePhase, cluster.world().faults().chance(50)});
+}
+
+bool can_spare_any_broker(ClusterWorld& cluster) {
+  const int needed = cluster.plan().quorum_acks ? cluster.plan().k : cluster.plan().min_isr;
+  return std::ranges::all_of(cluster.invariants().partitions(), [&](const auto& each) {
+    const PartitionRegistration* partition = cluster.invariants().image()->partition(each.first);
+    return !partition || std::cmp_greater(partition->replicas.size(), needed);
+  });
 }
 
 std::string cut_some_links(ClusterWorld& cluster, ClusterWorld::Node& node) {

@@ -6,6 +6,8 @@ namespace moldau::sim {
 
 // Hangs its data disk until the process ends.
 void hang_disk(ClusterWorld& cluster, ClusterWorld::Node& node);
+// A cut link can get the broker at either end fenced. False: some partition needs all its replicas for a write.
+bool can_spare_any_broker(ClusterWorld& cluster);
 // Cuts any set of its links to other nodes, each one way or both. Returns them as text.
 std::string cut_some_links(ClusterWorld& cluster, ClusterWorld::Node& node);
 
