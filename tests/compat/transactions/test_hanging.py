@@ -25,6 +25,15 @@ def stable_offset(node):
     return next((each["committed_offset"] for topic in topics for each in topic["partitions"] if each["error_code"] == 0), None)
 
 
+def restart_with_shorter_logs(node, sizes):
+    node.kill9()
+    for topic, size in sizes.items():
+        os.truncate(node.data / f"{topic}-0" / f"{0:020}.log", size)
+    node.make_crash_unclean()
+    node.properties |= IMPATIENT
+    node.start()
+
+
 @pytest.mark.parametrize("shortened", [[STATE], ["out", OFFSETS]], ids=["state", "markers"])
 def test_a_power_loss_blocks_no_consumer_and_no_group_for_ever(context, shortened):
     node = context.new_broker(ONE_SHARD).start()
@@ -41,14 +50,27 @@ def test_a_power_loss_blocks_no_consumer_and_no_group_for_ever(context, shortene
     if STATE not in shortened:
         producer.end(False)
         RawProducer(node, "writer", "out")
-    node.kill9()
-    for topic in shortened:
-        os.truncate(node.data / f"{topic}-0" / f"{0:020}.log", sizes[topic])
-    node.make_crash_unclean()
-    node.properties |= IMPATIENT
-    append(node.start(), "out", batch([b"after"]))
+    restart_with_shorter_logs(node, {topic: sizes[topic] for topic in shortened})
+    append(node, "out", batch([b"after"]))
     wait_until(lambda: stable_offset(node) == 3, 30, "the group's last committed offset")
     wait_until(lambda: values(node, 0) == ["after"], 30, "the record behind the transaction")
+
+
+def test_a_running_producer_cannot_commit_the_rest_of_an_aborted_transaction(context):
+    node = context.new_broker(ONE_SHARD).start()
+    create_on(node, "out", [1], configs=KEPT)
+    producer = RawProducer(node, "writer", "out")
+    size = len(node.log_bytes(STATE))
+    producer.send(b"debit")
+    restart_with_shorter_logs(node, {STATE: size})
+    wait_until(lambda: "aborted the hanging transaction" in node.log.read_text(), 30, "the abort")
+    with pytest.raises(AssertionError, match="'error_code': 47"):  # INVALID_PRODUCER_EPOCH
+        producer.send(b"credit")
+    producer.end(False)
+    producer.send(b"debit")
+    producer.send(b"credit")
+    producer.end(True)
+    wait_until(lambda: values(node, 0) == ["debit", "credit"], 30, "the repeated transaction")
 
 
 def test_an_idle_transaction_stays_while_a_coordinator_on_another_broker_has_it(context):

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <set>
 #include <utility>
 
@@ -17,6 +18,12 @@ namespace {
 constexpr Duration kMinHangingScanPause = std::chrono::milliseconds(500);
 constexpr Duration kMaxHangingScanPause = std::chrono::minutes(1);
 constexpr size_t kMaxIdlePerRequest = 10'000;
+
+// A producer that still runs must not add to the aborted transaction, and then commit the rest of it.
+ProducerEpoch epoch_that_fences(ProducerEpoch epoch) {
+  return ProducerEpoch(
+      static_cast<int16_t>(std::min<int>(epoch.value + 1, std::numeric_limits<int16_t>::max())));
+}
 
 }  // namespace
 
@@ -44,7 +51,7 @@ std::optional<HangingTransactions::Open> HangingTransactions::open_in(Partition&
   if (!entry || !entry->in_transaction() || log.damage().doubt()) return std::nullopt;
   return Open{.partition = partition.identity().id,
               .leader_epoch = partition.leader()->epoch(),
-              .abort = {.producer = {producer, entry->epoch},
+              .abort = {.producer = {producer, epoch_that_fences(entry->epoch)},
                         .coordinator_epoch = std::max(entry->coordinator_epoch, 0)},
               .first = entry->transaction_start,
               .last = entry->last_batch() ? entry->last_batch()->last_offset : Offset(-1),
@@ -91,7 +98,16 @@ void HangingTransactions::ask_coordinators() {
   const auto can_respond = [&](BrokerId id) {
     return image_->broker(id) && has_conflicts_version(image_->broker(id)->features);
   };
-  if (idle.empty() || brokers.empty() || !std::ranges::all_of(brokers, can_respond)) return scan_later();
+  if (idle.empty() || brokers.empty()) return scan_later();
+  if (!std::ranges::all_of(brokers, can_respond)) {
+    p_.channel.logger.limited(
+        io::Level::kWarn, "coordinator",
+        fmt::format(
+            "{} idle transactions may be hanging, but stay open: a partition of {} has no leader, or its "
+            "leader runs Apache Kafka or an older Moldau; run `moldau txn find-hanging`",
+            idle.size(), kTransactionStateTopic));
+    return scan_later();
+  }
   reached<"a leader searches for a transaction's owner">();
   round_ =
       std::make_unique<Round>(Round{std::move(idle), OwnerSearch(std::move(coordinators)), brokers.size()});
@@ -137,9 +153,11 @@ void HangingTransactions::abort(const Open& open) {
   if (open_in(*partition, open.abort.producer.id)) return;
   p_.channel.logger.warn(
       "coordinator",
-      fmt::format("{}: aborted the hanging transaction of producer {} from offset {}: it was idle for "
-                  "transaction.max.timeout.ms, and no coordinator would have ended it",
-                  partition->identity().text(), open.abort.producer.id.value, open.first.value));
+      fmt::format(
+          "{}: aborted the hanging transaction of producer {} from offset {}: it was idle for "
+          "transaction.max.timeout.ms, and no coordinator would have ended it. If its commit marker was "
+          "lost, its other partitions have committed; read_uncommitted still returns these records",
+          partition->identity().text(), open.abort.producer.id.value, open.first.value));
 }
 
 }  // namespace moldau
