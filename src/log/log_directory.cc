@@ -338,7 +338,14 @@ Result<std::unique_ptr<Log>> LogDirectory::create(std::string_view topic, Partit
   };
   const auto exists = files_.exists(path);
   if (!exists) return refused(exists.error());
-  if (*exists) return fail(ErrorCode::kTopicAlreadyExists, path + " already exists");
+  if (*exists) {
+    FoundLog other;
+    other.name = name;
+    if (!read_topic_id(other) || other.topic_id.value_or(topic_id) == topic_id)
+      return fail(ErrorCode::kTopicAlreadyExists, path + " already exists");
+    TRY_ASSIGN(const std::string stray, rename(name, LogDirectoryKind::kStray, topic_id));
+    logger_.warn("log", path + " belongs to another topic of that name; renamed it to " + stray);
+  }
   if (const auto made = make(); !made) {
     (void)files_.remove_all(path);
     return refused(made.error());

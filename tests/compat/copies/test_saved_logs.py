@@ -5,15 +5,29 @@ from harness.topics import create_on, delete_on
 from harness.waiting import wait_until
 
 
-def test_a_log_that_is_renamed_back_is_not_deleted_again(context):
-    node = context.new_broker().start()
+def delete_orders(node):
+    """Returns its bytes and its directory."""
     create_on(node, "orders", [1])
     write_many(node, "orders")
     records = node.log_bytes("orders")
     delete_on(node, "orders")
-    deleted = wait_until(lambda: next(node.data.glob("orders-0.*-delete"), None), PATIENCE_S, "the renamed directory")
+    return records, wait_until(lambda: next(node.data.glob("orders-0.*-delete"), None), PATIENCE_S, "the renamed directory")
+
+
+def test_a_log_that_is_renamed_back_is_not_deleted_again(context):
+    node = context.new_broker().start()
+    records, deleted = delete_orders(node)
     node.stop()
     deleted.rename(node.data / "orders-0")
     node.start()
     wait_until(lambda: "-stray" in moldau(node, "storage", "damage", check=False).stdout, PATIENCE_S, "an unknown log")
+    assert [path.read_bytes() for path in node.data.glob("orders-0.*-stray/*.log")] == [records]
+
+
+def test_a_log_that_is_renamed_back_on_a_running_broker_makes_room_for_a_new_topic(context):
+    node = context.new_broker().start()
+    records, deleted = delete_orders(node)
+    deleted.rename(node.data / "orders-0")
+    create_on(node, "orders", [1])
+    write_many(node, "orders")
     assert [path.read_bytes() for path in node.data.glob("orders-0.*-stray/*.log")] == [records]
