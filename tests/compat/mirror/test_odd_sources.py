@@ -1,6 +1,6 @@
 """Sources that are old, wrong, damaged or trimmed. Each test fails if the source gets a request that could change it."""
-import os
 import gzip
+import os
 import threading
 
 import pytest
