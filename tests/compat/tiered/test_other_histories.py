@@ -60,6 +60,20 @@ def test_a_restore_refuses_the_uploads_of_a_rehearsal_whose_note_is_gone(context
     assert done.returncode == 1 and "it discards the offsets 30 to 39" in done.stdout + done.stderr
 
 
+def test_a_rehearsal_stops_the_uploads_only_once_it_has_its_own(context):
+    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
+    own = note_with_end(context, 30)
+    second = tiered_cluster(context, prefix="second").start().brokers[1]
+    assert restore(second).returncode == 0
+    wait_until(lambda: not own.exists(), PATIENCE_S, "the later note")
+    node.stop()
+    wait_for_report(node.start(), "deletes nothing")
+    write(node, "t", 35, 55)
+    wait_until(lambda: len(objects(context, "t", ".rsm-manifest")) == 5, PATIENCE_S, "the uploads")
+    write(second, "t", 30, 45)
+    wait_for_report(node, "neither uploads nor deletes")
+
+
 def test_a_leader_that_sees_a_later_note_neither_uploads_nor_deletes(context):
     node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
     own = note_with_end(context, 30)

@@ -9,8 +9,6 @@
 namespace moldau::tiered {
 namespace {
 
-constexpr std::string_view kLaterNote = "the store has the note of a later leader, ";
-
 // Removes the keys of a folder that sort before `limit`.
 struct NoteRemoval {
   ports::ObjectStore& store;
@@ -32,32 +30,52 @@ struct NoteRemoval {
   }
 
   void remove_next() {
-    if (page.objects.empty()) return page.next.empty() ? finish(outcome()) : list();
+    if (page.objects.empty()) return page.next.empty() ? finish({}) : list();
     call = store.remove(page.objects.back().key, [this](const ports::StoreStatus& removed) {
       page.objects.pop_back();
       removed ? remove_next() : finish(removed);
     });
   }
 
-  ports::StoreStatus outcome() const {
-    if (!later.ends_with(".json")) return {};
-    return std::unexpected(ports::StoreError{
-        ports::StoreError::Cause::kRejected,
-        std::string(kLaterNote) + later +
-            ", so this one neither uploads nor deletes. If this cluster was set back to an earlier state, "
-            "only the store has the later records: stop "
-            "the cluster, do not start it again, and restore the topic into a new one. If instead the topic "
-            "was restored into another cluster, stop one of the two without deleting the topic. To keep this "
-            "one, move the note and the other's uploads out of the store"});
+  void finish(const ports::StoreStatus& status) { std::exchange(done, nullptr)(status); }
+};
+
+// As after a rehearsal of a restore: the later epochs begin where the uploads ended, and have added none. Further uploads of the
+// earlier leader then mix with nothing, and a restore reports the fork.
+bool adds_no_uploads(const LeaderNote& later, const LeaderNote& own) {
+  const auto fork = std::ranges::upper_bound(later.lineage, own.epoch, {}, &EpochEntry::epoch);
+  return fork != later.lineage.end() && later.uploaded_end == fork->start && later.uploaded_end > Offset(0) &&
+         later.uploaded_end <= own.uploaded_end;
+}
+
+struct NoteUpdate {
+  NoteRemoval removal;
+  LeaderNote own;
+  ports::ObjectStore::Done<std::optional<LaterNote>> done;
+
+  void read_later() {
+    if (!removal.later.ends_with(".json")) return finish(std::nullopt);
+    removal.call = removal.store.get(
+        {removal.later}, [this](const ports::StoreResult<ports::ObjectStore::Content>& content) {
+          const auto later = parse_leader_note(content ? content->bytes : "");
+          finish(LaterNote{removal.later, !later || !adds_no_uploads(*later, own)});
+        });
   }
 
-  void finish(const ports::StoreStatus& status) { std::exchange(done, nullptr)(status); }
+  void finish(ports::StoreResult<std::optional<LaterNote>> found) {
+    std::exchange(done, nullptr)(std::move(found));
+  }
 };
 
 }  // namespace
 
-bool is_later_note(const ports::StoreError& error) {
-  return error.message.starts_with(kLaterNote);
+std::string LaterNote::advice() const {
+  return "the store has the note of a later leader, " + key + ", so this one " +
+         (stops_uploads ? "neither uploads nor deletes" : "deletes nothing") +
+         ". If this cluster was set back to an earlier state, only the store has the later records: stop "
+         "the cluster, do not start it again, and restore the topic into a new one. If instead the topic "
+         "was restored into another cluster, stop one of the two without deleting the topic. To keep this "
+         "one, move the note and the other's uploads out of the store";
 }
 
 std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
@@ -80,15 +98,18 @@ std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const Topi
 
 ports::ObjectStore::Call write_leader_note(ports::ObjectStore& store, std::string_view prefix,
                                            const NamedPartition& partition, const LeaderNote& note,
-                                           ports::ObjectStore::Done<void> done) {
+                                           ports::ObjectStore::Done<std::optional<LaterNote>> done) {
   const std::string key = leader_note_key(prefix, partition, note.epoch);
-  auto removal = std::make_shared<NoteRemoval>(
-      NoteRemoval{store, leader_note_prefix(prefix, partition), key, std::move(done)});
-  removal->call =
-      store.put({key, format_leader_note(note)}, [next = removal.get()](const ports::StoreStatus& stored) {
+  auto update = std::make_shared<NoteUpdate>(
+      NoteUpdate{{store, leader_note_prefix(prefix, partition), key, nullptr}, note, std::move(done)});
+  update->removal.done = [next = update.get()](const ports::StoreStatus& removed) {
+    removed ? next->read_later() : next->finish(std::unexpected(removed.error()));
+  };
+  update->removal.call =
+      store.put({key, format_leader_note(note)}, [next = &update->removal](const ports::StoreStatus& stored) {
         stored ? next->list() : next->finish(stored);
       });
-  return removal;
+  return update;
 }
 
 ports::ObjectStore::Call remove_leader_notes(ports::ObjectStore& store, std::string_view prefix,

@@ -10,14 +10,17 @@ namespace moldau::tiered {
 std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
                                            LeaderEpoch epoch, Offset log_start);
 
-// The store has the note of a later epoch, which may be another cluster's.
-bool is_later_note(const ports::StoreError& error);
+// The note of a later epoch, which may be another cluster's. A leader that finds one deletes nothing.
+struct LaterNote {
+  std::string key;
+  bool stops_uploads = true;  // the store may have records that this leader lacks
+  std::string advice() const;
+};
 
-// Then removes the notes of earlier epochs. A later note is an error.
-[[nodiscard]] ports::ObjectStore::Call write_leader_note(ports::ObjectStore& store, std::string_view prefix,
-                                                         const NamedPartition& partition,
-                                                         const LeaderNote& note,
-                                                         ports::ObjectStore::Done<void> done);
+// Then removes the notes of earlier epochs, and looks for a later one.
+[[nodiscard]] ports::ObjectStore::Call write_leader_note(
+    ports::ObjectStore& store, std::string_view prefix, const NamedPartition& partition,
+    const LeaderNote& note, ports::ObjectStore::Done<std::optional<LaterNote>> done);
 [[nodiscard]] ports::ObjectStore::Call remove_leader_notes(ports::ObjectStore& store, std::string_view prefix,
                                                            const NamedPartition& partition,
                                                            ports::ObjectStore::Done<void> done);

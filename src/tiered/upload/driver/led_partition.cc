@@ -20,7 +20,7 @@ namespace {
 bool is_lasting_refusal(const ports::StoreError& error) {
   using Cause = ports::StoreError::Cause;
   return error.cause == Cause::kNoSpace || error.cause == Cause::kPermission ||
-         (error.cause == Cause::kRejected && !is_later_note(error));
+         error.cause == Cause::kRejected;
 }
 
 // The newest segment with records that the leader's disk lacks, or null.
@@ -182,7 +182,7 @@ void LedPartition::review_upload(const LeaderSample& sample) {
   if (!sample.view.policy.uploads ||
       (upload_ ? upload_->segment().end <= sample.view.log_start : sample.lag_segments == 0))
     cancel_upload();
-  if (!sample.next || probes_left_ > 0 || sees_later_note_.value_or(noting_.running)) return;
+  if (!sample.next || probes_left_ > 0 || note_stops_uploads_.value_or(noting_.running)) return;
   const WallMs now_ms = context_.lane.clock().wall_ms();
   const std::optional<WallMs> due =
       upload_due_at(sample.view, sample.next->size, sample.next->newest_ms, now_ms);
@@ -229,24 +229,31 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
     note->uploaded_end = table.highest_offset(view.epochs, view.log_end).value_or(Offset(-1)) + 1;
   }
   const bool due =
-      note ? probes_left_ > 0 || sees_later_note_ == true || (note != stored_note_ && !table.empty())
+      note ? probes_left_ > 0 || note_stops_uploads_ == true || (note != stored_note_ && !table.empty())
            : at_disabling_ && view.policy.delete_on_disable && !notes_removed_;
   if (!due) return noting_.error.clear();
   if (!try_begin(noting_)) return;
-  const auto done = [this, note](const ports::StoreStatus& stored) {
+  const auto done = [this, note](const ports::StoreResult<std::optional<LaterNote>>& found) {
+    const std::optional<LaterNote> later = found.value_or(std::nullopt);
+    const bool stored = found && !later;
     note_slot_.reset();
-    if (stored || is_lasting_refusal(stored.error())) noted_start_ = note ? note->log_start : Offset(-1);
-    sees_later_note_ = !stored && (sees_later_note_ == true || is_later_note(stored.error()));
+    if (stored || (!found && is_lasting_refusal(found.error())))
+      noted_start_ = note ? note->log_start : Offset(-1);
+    note_stops_uploads_ = later ? later->stops_uploads : !stored && note_stops_uploads_ == true;
     stored_note_ = stored ? note : std::nullopt;
     notes_removed_ = stored && !note;
     probes_left_ = stored ? 0 : std::max(probes_left_ - 1, 0);
     conclude(noting_, "update the leader note",
-             stored ? Status() : fail(ErrorCode::kKafkaStorageError, stored.error().message));
+             stored ? Status()
+                    : fail(ErrorCode::kKafkaStorageError, later ? later->advice() : found.error().message));
   };
   note_slot_ = context_.note_slots.take([this, note, done] {
+    const auto on_removed = [done](const ports::StoreStatus& removed) {
+      removed ? done(std::nullopt) : done(std::unexpected(removed.error()));
+    };
     const std::string& prefix = context_.options.key_prefix;
     note_call_ = note ? write_leader_note(context_.store, prefix, log_.name(), *note, done)
-                      : remove_leader_notes(context_.store, prefix, log_.name(), done);
+                      : remove_leader_notes(context_.store, prefix, log_.name(), on_removed);
   });
 }
 

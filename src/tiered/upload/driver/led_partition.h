@@ -65,7 +65,7 @@ class LedPartition {
   std::optional<LeaderNote> stored_note_;
   Offset noted_start_{-1};  // of the last note that was stored or refused
   bool notes_removed_ = false;
-  std::optional<bool> sees_later_note_;       // nullopt until the first update of the note has ended
+  std::optional<bool> note_stops_uploads_;    // nullopt until the first update of the note has ended
   std::optional<SegmentTable> at_disabling_;  // set while the remote data is to be deleted
   std::unique_ptr<SegmentUpload> upload_;
   std::unique_ptr<GapCheck> gap_check_;
