@@ -116,7 +116,8 @@ Status approve_restore(Session& session, const RestoreArguments& arguments, cons
       std::ranges::any_of(plan.partitions, [](const auto& entry) { return !entry.second.gaps.empty(); });
   if ((has_gaps || !plan.damage.empty()) && !arguments.accept_loss)
     return fail(ErrorCode::kPolicyViolation,
-                "nothing was restored, because objects are missing or damaged. Put them back, or restore "
+                "nothing was restored, because objects are missing, damaged or from two histories. Correct "
+                "that, or restore "
                 "only the offsets shown with --accept-loss");
   if (arguments.dry_run || arguments.yes) return {};
   if (session.interactive &&

@@ -86,7 +86,7 @@ Status TierSide::start(const std::string& cluster_id) {
                                               p_.listener, id, p_.directories.front(), stored_metadata_end_});
     tier.reader.start(*tier.store, *tier.catalog);
     tier.led.emplace(tiered::LedPartitions::Parts{p_.runtime, p_.partitions, *tier.store, *tier.catalog,
-                                                  tier.options, p_.self});
+                                                  tier.options, p_.self, id});
     tier.catalog->start(*tier.store);
   });
   return {};

@@ -2,10 +2,17 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/json/json.h"
 #include "tiered/object_layout.h"
 
 namespace moldau::tiered {
+
+std::optional<Offset> fork_after(LeaderEpoch epoch, Lineage lineage) {
+  const auto fork = std::ranges::upper_bound(lineage, epoch, {}, &EpochEntry::epoch);
+  return fork == lineage.end() ? std::nullopt : std::optional(fork->start);
+}
 
 std::string leader_note_root(std::string_view prefix) {
   return std::string(prefix) + "moldau.leaders/";
@@ -25,13 +32,15 @@ std::string format_leader_note(const LeaderNote& note) {
   json::Array lineage;
   for (const EpochEntry& entry : note.lineage)
     lineage.push_back(json::Object{{"epoch", entry.epoch.value}, {"start_offset", entry.start.value}});
-  return json::serialize(json::Object{{"leader_epoch", note.epoch.value},
-                                      {"log_start_offset", note.log_start.value},
-                                      {"uploaded_end_offset", note.uploaded_end.value},
-                                      {"partition_count", note.partition_count},
-                                      {"replication_factor", note.replication_factor},
-                                      {"leader_epochs", std::move(lineage)},
-                                      {"configs", std::move(configs)}});
+  json::Object root{{"leader_epoch", note.epoch.value},
+                    {"log_start_offset", note.log_start.value},
+                    {"uploaded_end_offset", note.uploaded_end.value},
+                    {"partition_count", note.partition_count},
+                    {"replication_factor", note.replication_factor},
+                    {"leader_epochs", std::move(lineage)},
+                    {"configs", std::move(configs)}};
+  if (!note.cluster_id.empty()) root["cluster_id"] = note.cluster_id;
+  return json::serialize(root);
 }
 
 Result<LeaderNote> parse_leader_note(std::string_view text) {
@@ -40,6 +49,7 @@ Result<LeaderNote> parse_leader_note(std::string_view text) {
   note.epoch = LeaderEpoch(json::as_integer<int32_t>(json::find(&root, "leader_epoch")).value_or(-1));
   note.log_start = Offset(json::as_integer<int64_t>(json::find(&root, "log_start_offset")).value_or(-1));
   note.uploaded_end = Offset(json::as_integer<int64_t>(json::find(&root, "uploaded_end_offset")).value_or(0));
+  note.cluster_id = json::as_string(json::find(&root, "cluster_id")).value_or("");
   note.partition_count = json::as_integer<int32_t>(json::find(&root, "partition_count")).value_or(0);
   note.replication_factor = json::as_integer<int16_t>(json::find(&root, "replication_factor")).value_or(0);
   const json::Value* configs = json::find(&root, "configs");

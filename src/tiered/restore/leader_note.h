@@ -3,6 +3,7 @@
 // The epoch in the key keeps a former leader from overwriting its successor's note.
 #pragma once
 #include <map>
+#include <optional>
 
 #include "base/result.h"
 #include "tiered/remote_segment.h"
@@ -16,11 +17,15 @@ struct LeaderNote {
   int32_t replication_factor = 1;
   std::map<std::string, std::string> configs;  // set on the topic itself
   std::vector<EpochEntry>
-      lineage{};           // the leader's; it shows which segments an unclean election has discarded
-  Offset uploaded_end{0};  // the store had the log up to here; 0: unknown
+      lineage{};             // the leader's; it shows which segments an unclean election has discarded
+  Offset uploaded_end{0};    // the store had the log up to here; 0: unknown
+  std::string cluster_id{};  // empty: unknown
 
   bool operator==(const LeaderNote&) const = default;
 };
+
+// Where the epochs above this one begin.
+std::optional<Offset> fork_after(LeaderEpoch epoch, Lineage lineage);
 
 // These end with a slash.
 std::string leader_note_root(std::string_view prefix);

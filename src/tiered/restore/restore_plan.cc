@@ -26,8 +26,11 @@ class RestorePlanner {
       PartitionRestore& partition = plan_.partitions[index];
       plan_.unused_segments += std::ssize(found.segments);
       TRY(read_end_state({topic, {id, index}}, found, partition));
-      report_fork(found, "the newest segment in " + partition_key_prefix(prefix_, {topic, {id, index}}),
+      report_fork(found,
+                  "the history with the highest leader epoch in " +
+                      partition_key_prefix(prefix_, {topic, {id, index}}),
                   partition.epochs);
+      report_forked_uploads({topic, {id, index}}, found);
       choose_segments(found, partition);
       if (partition.end < found.uploaded_end)
         partition.gaps.push_back({partition.end, found.uploaded_end - 1});
@@ -54,6 +57,7 @@ class RestorePlanner {
     std::vector<RemoteSegment> incomplete{};
     LeaderEpoch noted_epoch{0};
     Offset uploaded_end{0};
+    std::optional<LeaderEpoch> forked_after{};
 
     // By an unclean election whose leader has uploaded nothing since.
     bool has_discarded_end(const RemoteSegment& segment) const {
@@ -91,14 +95,23 @@ class RestorePlanner {
     return {};
   }
 
-  // A leader removes the notes of earlier epochs. If one is back, with uploads that the later leader never had, two have led at once.
-  void report_fork(const Found& earlier, const std::string& key, Lineage later) {
-    const auto fork = std::ranges::upper_bound(later, earlier.noted_epoch, {}, &EpochEntry::epoch);
-    if (fork == later.end() || earlier.uploaded_end <= fork->start) return;
-    plan_.damage.push_back(
-        fmt::format("{}: it discards the offsets {} to {}, which the leader of epoch {} has uploaded. If it "
-                    "stems from a restore beside the running cluster, delete it and that restore's uploads",
-                    key, fork->start.value, earlier.uploaded_end.value - 1, earlier.noted_epoch.value));
+  // A leader removes its cluster's earlier notes. If one is there, with uploads that the later leader never had, two have led at once.
+  void report_fork(Found& earlier, const std::string& key, Lineage later) {
+    const auto fork = fork_after(earlier.noted_epoch, later);
+    if (!fork || earlier.uploaded_end <= *fork) return;
+    earlier.forked_after = earlier.noted_epoch;
+    plan_.damage.push_back(fmt::format(
+        "{}: it discards the offsets {} to {}, which the leader of epoch {} has uploaded. If it "
+        "stems from a restore beside the running cluster, move that restore's note and the uploads "
+        "listed here out of the store",
+        key, fork->value, earlier.uploaded_end.value - 1, earlier.noted_epoch.value));
+  }
+
+  void report_forked_uploads(const NamedPartition& name, const Found& found) {
+    for (const Candidate& candidate : found.segments)
+      if (found.forked_after && candidate.segment.epochs.back().epoch > *found.forked_after)
+        plan_.damage.push_back(object_key(prefix_, name, candidate.segment, ObjectKind::kManifest) +
+                               ": an upload of that later history, as are its .log and .indexes");
   }
 
   // The keys of a partition's notes sort by epoch.
@@ -114,7 +127,7 @@ class RestorePlanner {
       TRY_ASSIGN(LeaderNote note, parse_leader_note(text));
       Found& found = found_[PartitionId(index)];
       report_fork(found, key, note.lineage);
-      found = {note.log_start, true, note.lineage, {}, {}, note.epoch, note.uploaded_end};
+      found = {note.log_start, true, note.lineage, {}, {}, note.epoch, note.uploaded_end, found.forked_after};
       plan_.highest_epoch = std::max(plan_.highest_epoch, note.epoch);
       count = std::max(count, note.partition_count);
       newest = std::max(newest, object.second.modified_ms);

@@ -60,18 +60,48 @@ def test_a_restore_refuses_the_uploads_of_a_rehearsal_whose_note_is_gone(context
     assert done.returncode == 1 and "it discards the offsets 30 to 39" in done.stdout + done.stderr
 
 
-def test_a_rehearsal_stops_the_uploads_only_once_it_has_its_own(context):
+def rehearse(context):
+    """The first cluster's node has uploaded 20 more records since the second one restored the topic."""
     node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
     own = note_with_end(context, 30)
-    second = tiered_cluster(context, prefix="second").start().brokers[1]
-    assert restore(second).returncode == 0
+    second = tiered_cluster(context, prefix="second").brokers[1]
+    second.formatted = False  # so that it gets another cluster id
+    assert restore(second.start()).returncode == 0
     wait_until(lambda: not own.exists(), PATIENCE_S, "the later note")
     node.stop()
     wait_for_report(node.start(), "deletes nothing")
     write(node, "t", 35, 55)
     wait_until(lambda: len(objects(context, "t", ".rsm-manifest")) == 5, PATIENCE_S, "the uploads")
+    note_with_end(context, 50)
+    return node, second
+
+
+def test_a_rehearsal_stops_the_uploads_only_once_it_has_its_own(context):
+    node, second = rehearse(context)
+    moldau(node, "topic", "trim", "t", "--before", "52", "--yes")
+    node.stop()
+    wait_for_report(node.start(), "deletes nothing")
     write(second, "t", 30, 45)
     wait_for_report(node, "neither uploads nor deletes")
+
+
+def test_a_rehearsal_that_outlives_the_first_cluster_hides_none_of_its_records(context):
+    node, second = rehearse(context)
+    node.kill9()
+    own = set(objects(context, "t", ".rsm-manifest"))
+    write(second, "t", 30, 45)
+    note_with_end(context, 40)
+    write(second, "t", 45, 65)
+    foreign = note_with_end(context, 60)
+    second.stop()
+    third = tiered_cluster(context, prefix="third").start().brokers[1]
+    refused = restore(third)
+    assert refused.returncode == 1 and "it discards the offsets 30 to 49" in refused.stdout
+    for path in [foreign, *objects(context, "t", ".rsm-manifest")]:
+        if path.name in refused.stdout:
+            path.unlink()
+    assert set(objects(context, "t", ".rsm-manifest")) == own
+    assert restore(third).returncode == 0 and listed(third, "t", LATEST) == 50
 
 
 def test_a_leader_that_sees_a_later_note_neither_uploads_nor_deletes(context):

@@ -3,11 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
 #include "tiered/object_layout.h"
 
 namespace moldau::tiered {
 namespace {
+
+// Only that note tells a restore that the later history omits records of another cluster.
+bool shows_foreign_uploads(const LeaderNote& earlier, const LeaderNote& own) {
+  const auto fork = fork_after(earlier.epoch, own.lineage);
+  return earlier.cluster_id != own.cluster_id && fork && earlier.uploaded_end > *fork;
+}
 
 // Removes the keys of a folder that sort before `limit`.
 struct NoteRemoval {
@@ -15,6 +22,7 @@ struct NoteRemoval {
   std::string folder;
   std::string limit;
   ports::ObjectStore::Done<void> done;
+  std::optional<LeaderNote> own{};  // if set, the notes of foreign uploads stay
   ports::ObjectStore::Page page{};
   ports::ObjectStore::Call call{};
   std::string later{};  // a key after `limit`
@@ -31,6 +39,19 @@ struct NoteRemoval {
 
   void remove_next() {
     if (page.objects.empty()) return page.next.empty() ? finish({}) : list();
+    if (!own) return remove_last();
+    call = store.get({page.objects.back().key},
+                     [this](const ports::StoreResult<ports::ObjectStore::Content>& content) {
+                       if (!content && content.error().cause != ports::StoreError::Cause::kNotFound)
+                         return finish(std::unexpected(content.error()));
+                       const auto earlier = parse_leader_note(content ? content->bytes : "");
+                       if (!earlier || !shows_foreign_uploads(*earlier, *own)) return remove_last();
+                       page.objects.pop_back();
+                       remove_next();
+                     });
+  }
+
+  void remove_last() {
     call = store.remove(page.objects.back().key, [this](const ports::StoreStatus& removed) {
       page.objects.pop_back();
       removed ? remove_next() : finish(removed);
@@ -43,14 +64,12 @@ struct NoteRemoval {
 // As after a rehearsal of a restore: the later epochs begin where the uploads ended, and have added none. Further uploads of the
 // earlier leader then mix with nothing, and a restore reports the fork.
 bool adds_no_uploads(const LeaderNote& later, const LeaderNote& own) {
-  const auto fork = std::ranges::upper_bound(later.lineage, own.epoch, {}, &EpochEntry::epoch);
-  return fork != later.lineage.end() && later.uploaded_end == fork->start && later.uploaded_end > Offset(0) &&
-         later.uploaded_end <= own.uploaded_end;
+  return fork_after(own.epoch, later.lineage) == later.uploaded_end && later.uploaded_end > Offset(0) &&
+         later.uploaded_end <= std::max(own.uploaded_end, own.log_start);
 }
 
 struct NoteUpdate {
   NoteRemoval removal;
-  LeaderNote own;
   ports::ObjectStore::Done<std::optional<LaterNote>> done;
 
   void read_later() {
@@ -58,7 +77,7 @@ struct NoteUpdate {
     removal.call = removal.store.get(
         {removal.later}, [this](const ports::StoreResult<ports::ObjectStore::Content>& content) {
           const auto later = parse_leader_note(content ? content->bytes : "");
-          finish(LaterNote{removal.later, !later || !adds_no_uploads(*later, own)});
+          finish(LaterNote{removal.later, !later || !adds_no_uploads(*later, *removal.own)});
         });
   }
 
@@ -78,8 +97,8 @@ std::string LaterNote::advice() const {
          "one, move the note and the other's uploads out of the store";
 }
 
-std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
-                                           LeaderEpoch epoch, Offset log_start) {
+std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const std::string& cluster_id,
+                                           const TopicPartition& id, LeaderEpoch epoch, Offset log_start) {
   const PartitionRegistration* partition = image.partition(id);
   if (!partition) return std::nullopt;
   const TopicImage& topic = *image.topic(id.topic_id);
@@ -88,6 +107,7 @@ std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const Topi
                   static_cast<int32_t>(topic.partitions.size()),
                   static_cast<int32_t>(partition->replicas.size() - partition->removing_replicas.size()),
                   {}};
+  if (settles_conflicts(image, *partition)) note.cluster_id = cluster_id;
   if (const ConfigValues* configs = image.configs(ConfigType::kTopic, topic.name))
     configs->for_each([&](const std::string& key, const std::string& value) {
       const bool is_about_this_cluster = key.ends_with(".throttled.replicas") || key.starts_with(kMirrorKey);
@@ -101,7 +121,7 @@ ports::ObjectStore::Call write_leader_note(ports::ObjectStore& store, std::strin
                                            ports::ObjectStore::Done<std::optional<LaterNote>> done) {
   const std::string key = leader_note_key(prefix, partition, note.epoch);
   auto update = std::make_shared<NoteUpdate>(
-      NoteUpdate{{store, leader_note_prefix(prefix, partition), key, nullptr}, note, std::move(done)});
+      NoteUpdate{{store, leader_note_prefix(prefix, partition), key, nullptr, note}, std::move(done)});
   update->removal.done = [next = update.get()](const ports::StoreStatus& removed) {
     removed ? next->read_later() : next->finish(std::unexpected(removed.error()));
   };

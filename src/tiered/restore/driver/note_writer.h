@@ -7,8 +7,8 @@
 namespace moldau::tiered {
 
 // nullopt: the image lacks the partition.
-std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
-                                           LeaderEpoch epoch, Offset log_start);
+std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const std::string& cluster_id,
+                                           const TopicPartition& id, LeaderEpoch epoch, Offset log_start);
 
 // The note of a later epoch, which may be another cluster's. A leader that finds one deletes nothing.
 struct LaterNote {
@@ -17,7 +17,7 @@ struct LaterNote {
   std::string advice() const;
 };
 
-// Then removes the notes of earlier epochs, and looks for a later one.
+// Then removes the notes of earlier epochs, except those that show another cluster's records, and looks for a later one.
 [[nodiscard]] ports::ObjectStore::Call write_leader_note(
     ports::ObjectStore& store, std::string_view prefix, const NamedPartition& partition,
     const LeaderNote& note, ports::ObjectStore::Done<std::optional<LaterNote>> done);

@@ -221,9 +221,10 @@ void LedPartition::on_uploaded(const Status& status) {
 }
 
 void LedPartition::review_note(const LeaderView& view, const SegmentTable& table) {
-  std::optional<LeaderNote> note =
-      !view.policy.tiered ? std::nullopt
-                          : make_leader_note(*context_.image, log_.name().id, view.epoch, view.log_start);
+  std::optional<LeaderNote> note = !view.policy.tiered
+                                       ? std::nullopt
+                                       : make_leader_note(*context_.image, context_.cluster_id,
+                                                          log_.name().id, view.epoch, view.log_start);
   if (note) {
     note->lineage = view.epochs;
     note->uploaded_end = table.highest_offset(view.epochs, view.log_end).value_or(Offset(-1)) + 1;

@@ -11,8 +11,8 @@
 namespace moldau::tiered {
 
 LedPartitions::LedPartitions(const Parts& parts)
-    : partitions_(parts.partitions),
-      context_{parts.runtime, parts.store, parts.catalog, parts.options, parts.self} {
+    : partitions_(parts.partitions), context_{parts.runtime, parts.store, parts.catalog,
+                                              parts.options, parts.self,  parts.cluster_id} {
   context_.catalog.subscribe(
       lifetime_.guard([this](const TopicPartition& id, const SegmentTable& before, const SegmentTable& now) {
         if (const auto led = led_.find(id); led != led_.end()) led->second->on_table(before, now);

@@ -23,6 +23,7 @@ class LedPartitions {
     Catalog& catalog;
     const config::TierOptions& options;
     BrokerId self;
+    std::string cluster_id;
   };
   explicit LedPartitions(const Parts& parts);
   ~LedPartitions();

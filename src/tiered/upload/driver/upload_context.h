@@ -16,6 +16,7 @@ struct UploadContext {
   Catalog& catalog;
   const config::TierOptions& options;
   BrokerId self;
+  std::string cluster_id;
 
   io::Lane& lane = runtime.tier_lane();
   std::shared_ptr<const ClusterImage> image{};
