@@ -42,6 +42,10 @@ Status add_candidates(Session& session, std::string_view topic, int32_t partitio
       session.warn(
           fmt::format("{}-{}: broker {} has reported no records: whatever a missing log holds would be lost",
                       topic, partition, broker));
+    else if (broker == winner && number("log_end_offset") && !number("lost_offsets"))
+      session.warn(
+          fmt::format("{}-{}: broker {} has had another log: records that only that one has would be lost",
+                      topic, partition, broker));
     list.table.rows.push_back({topic, partition, broker, result, number("log_end_offset"),
                                number("last_epoch"), number("lost_offsets"),
                                number("lost_committed_offsets")});

@@ -62,6 +62,7 @@ ElectionPreview preview_unclean_election(const ControllerView& view, const Topic
     if (!replica.report) continue;
     const ReportedLog& log = out.log.emplace(replica.report->log);
     if (winner == recovery.replicas().end() || !winner->report) continue;
+    if (log.missing) continue;  // nobody knows what its absent log holds
     const Offset common = common_log_end(winner->report->log, log);
     out.lost = log.end - common;
     // A shortened log may know a high watermark beyond its end, and the winner may have those records.

@@ -73,6 +73,7 @@ def an_only_replica_changes_to_the_log_that_was_given_up_only_on_request(context
     broker.start()
     election = expect_offline(cluster, "orders")
     wait_until(lambda: str(len(first)) in moldau(cluster, *election, "--dry-run").stdout.split(), PATIENCE_S, "the log's end in the preview")
+    assert "has had another log" in moldau(cluster, *election, "--dry-run").stderr
     moldau(cluster, *election)
     expect_served(cluster, "orders", [*first, write(broker, "orders", b"with the first log")])
     moldau(cluster, "cluster", "health", "--wait", "--max-wait", PATIENCE_S)
