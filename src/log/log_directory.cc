@@ -18,7 +18,7 @@ constexpr std::string_view kFutureSuffix = "-future";
 constexpr std::string_view kStraySuffix = "-stray";
 constexpr std::string_view kRemoteIndexCache =
     "remote-log-index-cache";  // of tiered storage, not a partition
-// An empty file in a -delete directory. Every broker removes such a name when it loads the log.
+// An empty file that turns a further deletion into -stray. Every broker removes such a name when it loads the log.
 constexpr std::string_view kDeletionMark = "/partition.deleted";
 constexpr size_t kLongestName = 255;
 constexpr CheckpointKind kCheckpoints[] = {CheckpointKind::kRecoveryPoint, CheckpointKind::kHighWatermark,
@@ -279,6 +279,8 @@ io::IoStatus LogDirectory::correct_topic_id(FoundLog& found) {
   logger_.warn("log", path + " is rebuilt: the manifest has the topic id " + id->text());
   found.topic_id = id;
   found.topic_id_problem.clear();
+  // An operator may have changed the id to save a deleted topic.
+  (void)files_.open(path_of(found.name).append(kDeletionMark), io::OpenMode::kCreate);
   const auto written = files_.replace(path, as_bytes(format_partition_metadata(*id)));
   return written || may_heal(written.error()) ? io::IoStatus() : written;
 }

@@ -1,6 +1,9 @@
 """An operator saves the directory of a topic that was deleted by mistake."""
+import shutil
+
 from compat.copies.records import PATIENCE_S, write_many
 from harness.commands import moldau
+from harness.processes import run
 from harness.topics import create_on, delete_on
 from harness.waiting import wait_until
 
@@ -31,3 +34,24 @@ def test_a_log_that_is_renamed_back_on_a_running_broker_makes_room_for_a_new_top
     create_on(node, "orders", [1])
     write_many(node, "orders")
     assert [path.read_bytes() for path in node.data.glob("orders-0.*-stray/*.log")] == [records]
+
+
+def test_a_saved_log_survives_a_changed_topic_id(context):
+    node = context.new_broker().start()
+    records, deleted = delete_orders(node)
+    create_on(node, "other", [1])
+    node.stop()
+    (deleted / "partition.deleted").unlink()
+    shutil.copy(node.data / "other-0" / "partition.metadata", deleted)
+    deleted.rename(node.data / "orders-0")
+    node.start()
+    assert wait_until(lambda: next(node.data.glob("orders-0.*-stray/*.log"), None), PATIENCE_S, "a stray log").read_bytes() == records
+
+
+def test_the_records_of_a_saved_log_can_be_produced_again(context):
+    node = context.new_broker().start()
+    _, deleted = delete_orders(node)
+    create_on(node, "orders", [1])
+    saved = run([node.program, "storage", "removed", *deleted.glob("*.log"), "--records", "--format", "json"], check=True)
+    moldau(node, "produce", "orders", "--input", "json", input=saved.stdout.encode())
+    assert moldau(node, "consume", "orders", "--from", "earliest", "--exit").stdout.splitlines() == [f"record {n}" for n in range(50)]
