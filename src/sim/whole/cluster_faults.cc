@@ -17,9 +17,13 @@ using ms = std::chrono::milliseconds;
 
 }  // namespace
 
-bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::string_view written) {
+bool is_request(protocol::ApiKey key, std::string_view written) {
   // The API's key follows the frame's size.
-  return to.port == 9093 && written.size() >= 6 && written[4] == 0 && written[5] == static_cast<char>(key);
+  return written.size() >= 6 && written[4] == 0 && written[5] == static_cast<char>(key);
+}
+
+bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::string_view written) {
+  return to.port == 9093 && is_request(key, written);
 }
 
 // What takes the same few faults again and again hardly ever comes of an even mixture.

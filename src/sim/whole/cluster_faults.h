@@ -7,6 +7,7 @@ namespace moldau::sim {
 
 // Whether these bytes begin a request with that key to a controller.
 bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::string_view written);
+bool is_request(protocol::ApiKey key, std::string_view written);  // to any node
 
 class ClusterFaults {
  public:

@@ -14,6 +14,7 @@ ClusterStage::ClusterStage(ClusterWorld& cluster, const Producers& producers)
   await("the topic has replicas", [&] { return !cluster_.invariants().partitions().empty(); });
   ASSERT(!cluster_.invariants().partitions().empty(), "a topic is created without any fault");
   id_ = {cluster_.invariants().image()->topic(topic)->id, PartitionId(0)};
+  await("partition 0 has replicas", [&] { return cluster_.invariants().partitions().contains(id_); });
 }
 
 // ---- the state

@@ -27,6 +27,7 @@ ClusterPlan plan_of(const Scenario& scenario, uint64_t seed) {
   plan.each_producer_kind = true;
   plan.producer_pause_ms = scenario.producer_pause_ms;
   plan.fragmented_writes = false;
+  if (scenario.change_plan) scenario.change_plan(plan);
   return plan;
 }
 
@@ -36,6 +37,7 @@ const std::vector<Scenario>& all_scenarios() {
   static const std::vector<Scenario> kAll = [] {
     std::vector<Scenario> all = failover_scenarios();
     for (Scenario& scenario : change_scenarios()) all.push_back(std::move(scenario));
+    for (Scenario& scenario : safeguard_scenarios()) all.push_back(std::move(scenario));
     return all;
   }();
   return kAll;

@@ -1,4 +1,4 @@
-// Directed scenarios of quorum acknowledgements (docs/internals/quorum-acks.md) on a whole simulated cluster: three controllers, brokers
+// Directed scenarios, most of them of quorum acknowledgements (docs/internals/quorum-acks.md) on a whole simulated cluster: three controllers, brokers
 // of their own, and one partition with a consumer and a producer of each kind. All invariants are on. Each script asserts that
 // its situation arose and what came of it; then all heals and the clients' history is checked, as in any run.
 #pragma once
@@ -21,10 +21,12 @@ struct Scenario {
   int spare_brokers = 0;
   int producer_pause_ms = 100;
   std::map<std::string, std::string> node_configs = {};
+  std::function<void(ClusterPlan&)> change_plan = {};
 };
 
 std::vector<Scenario> failover_scenarios();
 std::vector<Scenario> change_scenarios();
+std::vector<Scenario> safeguard_scenarios();
 const std::vector<Scenario>& all_scenarios();
 
 // Seed n runs scenario (n - 1) modulo their number.
