@@ -2,7 +2,7 @@
 """Runs the simulation with each planted bug (src/base/planted_bug.h) until it is found.
 
 planted_bugs.py [SEEDS=n] [FROM=s] [SIM=path] [B01 ...]: prints one line a bug: by which invariant, after how many seeds.
-Exits with 1 if one wasn't found within SEEDS (20,000). Two bugs are hunted at a time.
+Exits with 1 if one wasn't found within SEEDS (2,000), or if its seed also fails without it. Two bugs are hunted at a time.
 """
 import concurrent.futures
 import pathlib
@@ -25,6 +25,8 @@ def hunt(sim, number, world, first, seeds):
                          check=False)
     found = re.search(r"^seed (\d+) .*\n  ([^\n]*)", out.stdout, re.M)
     if found:
+        if subprocess.run([sim, f"SEED={found.group(1)}", *world.split()], stdout=subprocess.DEVNULL, check=False).returncode:
+            return None, f"seed {found.group(1)} also fails without the bug"
         return 1 if "SEED=" in world else int(found.group(1)) - first + 1, found.group(2)
     if out.returncode < 0 or out.returncode > 1:
         return None, f"the run ended with {out.returncode}"
@@ -32,7 +34,7 @@ def hunt(sim, number, world, first, seeds):
 
 
 def main():
-    seeds, first, chosen = 20000, 1, []
+    seeds, first, chosen = 2000, 1, []
     sim = str(ROOT / "build/planted/moldau_sim_run")
     for argument in sys.argv[1:]:
         key, _, value = argument.partition("=")
