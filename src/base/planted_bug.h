@@ -13,12 +13,12 @@ enum class PlantedBug : int {
   kMaximalIsrForgetsLeavers = 4,        // B04
   kHighWatermarkUnderMinIsr = 5,        // B05
   kAcceptStalePartitionEpoch = 6,       // B06 WORLD=search SEED=1
-  kAcceptStaleBrokerEpoch = 7,          // B07
+  kAcceptStaleBrokerEpoch = 7,          // B07 WORLD=scenario
   kEligibleNotCleared = 8,              // B08
   kUncleanStaysEligible = 9,            // B09
   kLeaderContinuesEpoch = 10,           // B10
   kVoteNotSynced = 11,                  // B11
-  kNoCheckQuorum = 12,                  // B12
+  kNoCheckQuorum = 12,                  // B12 WORLD=scenario
   kNoPreVote = 13,                      // B13
   kSnapshotBeforeSync = 14,             // B14
   kSnapshotOffByOne = 15,               // B15
@@ -38,7 +38,7 @@ enum class PlantedBug : int {
   kSlackIgnoresBrokerEpoch = 49,        // B49 WORLD=scenario
   kElectsFromIsrWithSlack = 50,         // B50 WORLD=scenario
   kDropsMemberLeavingIsr = 51,          // B51 WORLD=scenario
-  kMarkersBeforeCommit = 61,            // B61
+  kMarkersBeforeCommit = 61,            // B61 WORLD=scenario
   kLoadSkipsMarkers = 62,               // B62
   kSkipsVerification = 63,              // B63
   kReadsPastStableOffset = 64,          // B64
@@ -47,13 +47,13 @@ enum class PlantedBug : int {
   kAssignsBeforeRevocation = 71,        // B71
   kRemovedMemberCommits = 72,           // B72
   kFetchMissesChange = 81,              // B81
-  kRecoveryTruncatesAtGap = 91,         // B91
+  kRecoveryTruncatesAtGap = 91,         // B91 WORLD=compaction
   kElectsWithoutLogEnds = 92,           // B92
   kAcceptsBatchAfterRefusal = 93,       // B93
-  kCleansPastAbsentReplica = 94,        // B94
-  kForgetsFencedLeader = 95,            // B95
-  kDropsDirectoryReport = 96,           // B96
-  kRepeatsRefusedProposal = 97,         // B97
+  kCleansPastAbsentReplica = 94,        // B94 WORLD=compaction
+  kForgetsFencedLeader = 95,            // B95 WORLD=scenario
+  kDropsDirectoryReport = 96,           // B96 WORLD=scenario
+  kRepeatsRefusedProposal = 97,         // B97 WORLD=scenario
   kAcquiresHeldRecord = 101,            // B101
   kConfirmsBeforeStateWrite = 102,      // B102
   kLoadSkipsStateGaps = 103,            // B103
@@ -75,7 +75,7 @@ enum class PlantedBug : int {
   kRepairTakesOneBatch = 131,           // B131 WORLD=damage
   kHealsOnlyIsrMembers = 132,           // B132 WITH=healing
   kWitnessExpectsNoLog = 133,           // B133 WORLD=scenario
-  kObeysAnyTruncation = 134,            // B134 WORLD=victim
+  kObeysAnyTruncation = 134,            // B134 WORLD=scenario
   kTrustsOwnClock = 135,                // B135 WORLD=victim
 };
 

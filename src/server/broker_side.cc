@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "metadata/healing_version.h"
@@ -397,7 +398,7 @@ void BrokerSide::report_directories(const ClusterImage& image, const ClusterDelt
     if (!topic) continue;
     if (change.kind != TopicChange::Kind::kChanged)
       report_all(id, *topic);
-    else
+    else if (!is_planted(PlantedBug::kDropsDirectoryReport))
       for (const PartitionId partition : change.partitions) report_directory(id, *topic, partition);
   }
 }

@@ -442,6 +442,7 @@ void RemoteReader::find_uploaded_log(io::Lane& from, const Successor& successor,
 
 bool RemoteReader::has_restart_state(const TopicPartition& partition, LeaderEpoch epoch,
                                      Offset offset) const {
+  if (is_planted(PlantedBug::kDeletesBeforeUpload)) return true;
   const SegmentTable table = published(partition).value_or(SegmentTable());
   const std::vector<EpochEntry> lineage{{epoch, offset}};
   // Only this broker may know a segment's later epochs.
