@@ -119,7 +119,10 @@ class UploadSearches::Search {
     return {};
   }
 
+  // A note above this epoch may be another cluster's, and must not rule out the uploads of this one.
   void read_note() {
+    const std::string own = leader_note_key(owner_.key_prefix_, name_, epoch_);
+    while (keys_.size() > 1 && keys_.back() > own) keys_.pop_back();
     keys_.empty() ? catch_up_again() : read(keys_.back(), &Search::take_note, &Search::catch_up_again);
   }
 

@@ -64,6 +64,8 @@ struct NoteRemoval {
 // As after a rehearsal of a restore: the later epochs begin where the uploads ended, and have added none. Further uploads of the
 // earlier leader then mix with nothing, and a restore reports the fork.
 bool adds_no_uploads(const LeaderNote& later, const LeaderNote& own) {
+  if (later.cluster_id.empty() || later.cluster_id == own.cluster_id)
+    return false;  // its leader would remove the evidence
   return fork_after(own.epoch, later.lineage) == later.uploaded_end && later.uploaded_end > Offset(0) &&
          later.uploaded_end <= std::max(own.uploaded_end, own.log_start);
 }
