@@ -26,11 +26,11 @@ class RestorePlanner {
       PartitionRestore& partition = plan_.partitions[index];
       plan_.unused_segments += std::ssize(found.segments);
       TRY(read_end_state({topic, {id, index}}, found, partition));
-      report_fork(found,
-                  "the history with the highest leader epoch in " +
-                      partition_key_prefix(prefix_, {topic, {id, index}}),
-                  partition.epochs);
-      report_forked_uploads({topic, {id, index}}, found);
+      find_fork(found,
+                "the history with the highest leader epoch in " +
+                    partition_key_prefix(prefix_, {topic, {id, index}}),
+                partition.epochs);
+      for (const Fork& fork : found.forks) report_fork({topic, {id, index}}, found, fork);
       choose_segments(found, partition);
       if (partition.end < found.uploaded_end)
         partition.gaps.push_back({partition.end, found.uploaded_end - 1});
@@ -49,6 +49,11 @@ class RestorePlanner {
     RemoteSegment segment;
     ObjectSpan epochs, producers;  // in its .indexes object
   };
+  struct Fork {
+    std::string later;  // names that history
+    LeaderEpoch earlier_epoch;
+    Offset start, end;  // of the earlier leader's uploads that it omits
+  };
   struct Found {
     Offset log_start{0};
     bool noted = false;
@@ -57,7 +62,7 @@ class RestorePlanner {
     std::vector<RemoteSegment> incomplete{};
     LeaderEpoch noted_epoch{0};
     Offset uploaded_end{0};
-    std::optional<LeaderEpoch> forked_after{};
+    std::vector<Fork> forks{};
 
     // By an unclean election whose leader has uploaded nothing since.
     bool has_discarded_end(const RemoteSegment& segment) const {
@@ -96,20 +101,29 @@ class RestorePlanner {
   }
 
   // A leader removes its cluster's earlier notes. If one is there, with uploads that the later leader never had, two have led at once.
-  void report_fork(Found& earlier, const std::string& key, Lineage later) {
-    const auto fork = fork_after(earlier.noted_epoch, later);
-    if (!fork || earlier.uploaded_end <= *fork) return;
-    earlier.forked_after = earlier.noted_epoch;
-    plan_.damage.push_back(fmt::format(
-        "{}: it discards the offsets {} to {}, which the leader of epoch {} has uploaded. If it "
-        "stems from a restore beside the running cluster, move that restore's note and the uploads "
-        "listed here out of the store",
-        key, fork->value, earlier.uploaded_end.value - 1, earlier.noted_epoch.value));
+  static void find_fork(Found& earlier, const std::string& key, Lineage later) {
+    if (const auto start = fork_after(earlier.noted_epoch, later); start && earlier.uploaded_end > *start)
+      earlier.forks.push_back({key, earlier.noted_epoch, *start, earlier.uploaded_end});
   }
 
-  void report_forked_uploads(const NamedPartition& name, const Found& found) {
+  void report_fork(const NamedPartition& name, const Found& found, const Fork& fork) {
+    const auto is_later = [&](const Candidate& each) {
+      return each.segment.epochs.back().epoch > fork.earlier_epoch;
+    };
+    const auto is_discarded = [&](const Candidate& each) {
+      return !is_later(each) && each.segment.end_offset >= fork.start;
+    };
+    if (std::ranges::none_of(found.segments, is_discarded))
+      return;  // an earlier restore has accepted their loss
+    plan_.damage.push_back(
+        fmt::format("{}: it discards the offsets {} to {}, which the leader of epoch {} has uploaded. If "
+                    "this later history "
+                    "is the real successor, move only {} out of the store. If it stems from a rehearsal "
+                    "beside the running cluster, move its own note and the uploads listed here",
+                    fork.later, fork.start.value, fork.end.value - 1, fork.earlier_epoch.value,
+                    leader_note_key(prefix_, name, fork.earlier_epoch)));
     for (const Candidate& candidate : found.segments)
-      if (found.forked_after && candidate.segment.epochs.back().epoch > *found.forked_after)
+      if (is_later(candidate))
         plan_.damage.push_back(object_key(prefix_, name, candidate.segment, ObjectKind::kManifest) +
                                ": an upload of that later history, as are its .log and .indexes");
   }
@@ -126,8 +140,8 @@ class RestorePlanner {
       if (index < 0 || *number.ptr != '/') return {};
       TRY_ASSIGN(LeaderNote note, parse_leader_note(text));
       Found& found = found_[PartitionId(index)];
-      report_fork(found, key, note.lineage);
-      found = {note.log_start, true, note.lineage, {}, {}, note.epoch, note.uploaded_end, found.forked_after};
+      find_fork(found, key, note.lineage);
+      found = {note.log_start, true, note.lineage, {}, {}, note.epoch, note.uploaded_end, found.forks};
       plan_.highest_epoch = std::max(plan_.highest_epoch, note.epoch);
       count = std::max(count, note.partition_count);
       newest = std::max(newest, object.second.modified_ms);

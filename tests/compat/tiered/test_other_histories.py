@@ -4,15 +4,15 @@ import shutil
 from compat.tiered.support import LATEST, PATIENCE_S, TIERED, bucket, listed, objects, tiered_cluster, write
 from compat.tiered.test_bucket_as_replica import note_with_end, replace_cluster, upload_30_of_35
 from compat.tiered.test_missing_evidence import wait_for_report
-from harness.cluster import Cluster
+from harness.cluster import Cluster, format_storage
 from harness.commands import moldau
 from harness.processes import run
 from harness.topics import create, create_on
 from harness.waiting import wait_until
 
 
-def restore(node):
-    return moldau(node, "topic", "restore", "t", "--yes", "--config", node.folder / "server.properties", check=False)
+def restore(node, *options):
+    return moldau(node, "topic", "restore", "t", "--yes", "--config", node.folder / "server.properties", *options, check=False)
 
 
 def test_a_new_metadata_log_does_not_prove_that_a_topic_was_deleted(context):
@@ -60,13 +60,18 @@ def test_a_restore_refuses_the_uploads_of_a_rehearsal_whose_note_is_gone(context
     assert done.returncode == 1 and "it discards the offsets 30 to 39" in done.stdout + done.stderr
 
 
-def rehearse(context):
+def other_cluster(context, name):
+    node = tiered_cluster(context, prefix=name).brokers[1]
+    node.formatted = False  # so that it gets another cluster id
+    return node.start()
+
+
+def rehearse(context, controller=None):
     """The first cluster's node has uploaded 20 more records since the second one restored the topic."""
-    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
+    node = upload_30_of_35(tiered_cluster(context, controller=controller).start(), [1], TIERED)
     own = note_with_end(context, 30)
-    second = tiered_cluster(context, prefix="second").brokers[1]
-    second.formatted = False  # so that it gets another cluster id
-    assert restore(second.start()).returncode == 0
+    second = other_cluster(context, "second")
+    assert restore(second).returncode == 0
     wait_until(lambda: not own.exists(), PATIENCE_S, "the later note")
     node.stop()
     wait_for_report(node.start(), "deletes nothing")
@@ -94,7 +99,7 @@ def test_a_rehearsal_that_outlives_the_first_cluster_hides_none_of_its_records(c
     write(second, "t", 45, 65)
     foreign = note_with_end(context, 60)
     second.stop()
-    third = tiered_cluster(context, prefix="third").start().brokers[1]
+    third = other_cluster(context, "third")
     refused = restore(third)
     assert refused.returncode == 1 and "it discards the offsets 30 to 49" in refused.stdout
     for path in [foreign, *objects(context, "t", ".rsm-manifest")]:
@@ -102,6 +107,30 @@ def test_a_rehearsal_that_outlives_the_first_cluster_hides_none_of_its_records(c
             path.unlink()
     assert set(objects(context, "t", ".rsm-manifest")) == own
     assert restore(third).returncode == 0 and listed(third, "t", LATEST) == 50
+
+
+def test_a_lost_disk_continues_after_its_uploads_beside_the_note_of_a_rehearsal(context):
+    node, second = rehearse(context, controller="moldau")
+    second.kill9()
+    node.stop()
+    shutil.rmtree(node.data)
+    format_storage(node)
+    moldau(node.start(), "elect", "unclean", "--all")  # the catalog is lost too
+    assert listed(node, "t", LATEST) == 50
+
+
+def test_an_accepted_loss_does_not_stop_the_next_restore(context):
+    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
+    note_with_end(context, 30)
+    node.kill9()
+    objects(context, "t", ".rsm-manifest")[-1].unlink()
+    second = other_cluster(context, "second")
+    assert restore(second, "--accept-loss").returncode == 0
+    write(second, "t", 20, 45)
+    note_with_end(context, 40)
+    second.kill9()
+    third = other_cluster(context, "third")
+    assert restore(third).returncode == 0 and listed(third, "t", LATEST) == 40
 
 
 def test_a_leader_that_sees_a_later_note_neither_uploads_nor_deletes(context):
@@ -135,5 +164,5 @@ def test_a_plain_topic_needs_no_store_after_a_recovery(context):
     run([node.program, "quorum", "recover", logs, "--without", "2", "--config", cluster.controller.write_properties()], check=True)
     bucket(context).rename(context.folder / "away")
     cluster.controller.launch()
-    moldau(node.start(), "elect", "unclean", "--all", check=False)
+    moldau(node.start(), "elect", "unclean", "--all")  # the catalog is lost too
     assert listed(node, "plain", LATEST) == 5
