@@ -164,5 +164,5 @@ def test_a_plain_topic_needs_no_store_after_a_recovery(context):
     run([node.program, "quorum", "recover", logs, "--without", "2", "--config", cluster.controller.write_properties()], check=True)
     bucket(context).rename(context.folder / "away")
     cluster.controller.launch()
-    moldau(node.start(), "elect", "unclean", "--all")  # the catalog is lost too
+    moldau(node.start(), "elect", "unclean", "--all")
     assert listed(node, "plain", LATEST) == 5
