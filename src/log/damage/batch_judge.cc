@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "log/damage/wrong_epochs.h"
+
 namespace moldau {
 namespace {
 
@@ -92,7 +94,7 @@ void BatchJudge::decide() {
     std::erase_if(waiting_, [&](const ScannedBatch& later) {
       return later.frame.base_offset <= batch.frame.last_offset;
     });
-    return add_bad_bytes(batch.position, "the leader epoch is wrong");
+    return add_bad_bytes(batch.position, kWrongLeaderEpoch);
   }
   close_range(batch.frame.base_offset, batch.position);
   next_ = batch.frame.next_offset();

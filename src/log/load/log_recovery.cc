@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/simulation_hooks.h"
+#include "log/damage/wrong_epochs.h"
 #include "log/load/log_loader.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
@@ -342,7 +343,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
     stopped = is_last && exceeds_witnessed_epoch(batch.frame);
     if (stopped) {
       tail = {batch.frame.base_offset, known_end_,   segment.base,
-              batch.position,          segment.size, "the leader epoch is wrong"};
+              batch.position,          segment.size, std::string(kWrongLeaderEpoch)};
       return;
     }
     visit(batch);

@@ -17,6 +17,7 @@ struct RepairSource {
   bool in_sync = true;         // in the ISR or the ELR
   bool coordinated = true;     // its compaction and this replica's wait for each other
   bool both_in_sync = true;    // no unclean election separates their committed records
+  bool is_new = false;         // it is being added, and is not in sync yet
 };
 
 class SourceSearch {

@@ -37,7 +37,8 @@ std::optional<std::vector<RepairSource>> RepairPeers::sources(const TopicPartiti
                        .serves_repairs = has_healing_version(image, replica),
                        .in_sync = in_sync,
                        .coordinated = leader_coordinates && awaited && has_safety_version(image, replica),
-                       .both_in_sync = in_sync && partition->isr.contains(p_.self)});
+                       .both_in_sync = in_sync && partition->isr.contains(p_.self),
+                       .is_new = !awaited});
   }
   return sources;
 }

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/damage/wrong_epochs.h"
+#include "log/repair/own_copy.h"
 #include "replication/replica/remote_replay.h"
 
 namespace moldau {
@@ -72,6 +74,7 @@ void RepairRun::begin_search(Partition& partition) {
   next_ = std::max(next_, range->first);
   const Offset start = partition.log().log_start();
   if (range->end <= start) return replace(partition, {.end = range->end});  // these records are deleted
+  may_use_own_ = std::ranges::all_of(*sources, &RepairSource::is_new);
   search_.emplace(std::max(next_, start), std::move(*sources), last_source_);
   fetch(partition);
 }
@@ -82,6 +85,7 @@ void RepairRun::fetch(Partition& partition) {
   const RepairSource* source = search_->source();
   if ((!source || search_->is_last_resort()) && !std::exchange(remote_tried_, true))
     return read_remote(partition);
+  if (!source && std::exchange(may_use_own_, false) && read_own(partition, *range)) return;
   if (!source) {
     const Offset end = std::min(search_->resume_at().value_or(range->end), range->end);
     // A deletion leaves no records before those that it removes.
@@ -194,8 +198,31 @@ void RepairRun::on_remote(Partition& partition) {
   RepairPiece piece =
       plan_piece(target_of(partition, *range), {.id = kNoBroker, .coordinated = false, .both_in_sync = false},
                  {.records = as_bytes(bytes), .high_watermark = records.end});
-  from_remote_ = piece.verdict == RepairPiece::Verdict::kUsable;
-  from_remote_ ? replace(partition, std::move(piece)) : fetch(partition);
+  if (piece.verdict != RepairPiece::Verdict::kUsable) return fetch(partition);
+  origin_ = "tiered storage";
+  replace(partition, std::move(piece));
+}
+
+// Beside other replicas, a batch with another epoch may be one that a later leader has discarded.
+bool RepairRun::read_own(Partition& partition, const DamagedRange& range) {
+  auto read = prepare_own_copy(partition.log(), range);
+  if (!read) return false;
+  partition.pool().call(host_.lane, std::move(read), lifetime_.guard([this](std::string bytes) {
+    own_bytes_ = std::move(bytes);
+    then(&RepairRun::on_own);
+  }));
+  return true;
+}
+
+void RepairRun::on_own(Partition& partition) {
+  const DamagedRange* range = searched_range(partition);
+  if (!range) return then(&RepairRun::begin_search);
+  const Log& log = partition.log();
+  auto batches = with_epochs_of(log.leader_epochs(), *range, std::exchange(own_bytes_, {}),
+                                log.cleaned_to().has_value());
+  if (!batches) return fetch(partition);
+  origin_ = "the log's own leader epochs";
+  replace(partition, {.end = range->end, .batches = *std::move(batches)});
 }
 
 // The remote tier may have a copy, so the range must not count as lost.
@@ -256,11 +283,12 @@ void RepairRun::replace(Partition& partition, RepairPiece piece) {
   partition.damage().replace(
       next_, piece.end, std::move(piece.batches),
       lifetime_.guard([this, &partition, end = piece.end](const Status& replaced) {
-        const bool from_remote = std::exchange(from_remote_, false);
+        const std::string_view origin = std::exchange(origin_, {});
         if (replaced) {
-          if (from_remote) {
-            host_.logger.info("repair", fmt::format("{}: offsets {} to {} are repaired from tiered storage",
-                                                    partition.identity().text(), next_.value, end.value - 1));
+          if (!origin.empty()) {
+            host_.logger.info("repair",
+                              fmt::format("{}: offsets {} to {} are repaired from {}",
+                                          partition.identity().text(), next_.value, end.value - 1, origin));
           } else if (search_) {
             last_source_ = search_->source()->id;
             host_.logger.info("repair", fmt::format("{}: offsets {} to {} are repaired from broker {}",
@@ -271,7 +299,7 @@ void RepairRun::replace(Partition& partition, RepairPiece piece) {
           return then(&RepairRun::begin_search);
         }
         if (search_ && replaced.error().code == ErrorCode::kCorruptMessage) {
-          if (from_remote) return then(&RepairRun::fetch);
+          if (!origin.empty()) return then(&RepairRun::fetch);
           report(partition, replaced.error().message);
           search_->on_no_copy();
           return then(&RepairRun::fetch);

@@ -25,6 +25,8 @@ class RepairRun {
   void fetch(Partition& partition);
   void read_remote(Partition& partition);
   void on_remote(Partition& partition);
+  bool read_own(Partition& partition, const DamagedRange& range);
+  void on_own(Partition& partition);
   void leave_for_later(Partition& partition);
   RepairTarget target_of(const Partition& partition, const DamagedRange& range) const;
   void on_response(Partition& partition);
@@ -47,9 +49,10 @@ class RepairRun {
   RepairPeers::Response response_;
   bool remote_tried_ = false;  // for this search
   bool was_kept_ = false;      // likewise: another replica has the offset, but damaged
-  bool from_remote_ = false;   // the piece that is being stored
+  bool may_use_own_ = false;   // likewise: only new replicas exist beside it, and its own bytes are untried
+  std::string_view origin_;    // of the piece that is being stored; empty: another replica
   ports::RemoteRecords remote_;
-  std::string remote_bytes_;
+  std::string remote_bytes_, own_bytes_;
   io::Timer remote_deadline_;
   std::optional<io::Lifetime> remote_read_;
   std::vector<PartitionDamage::Miss> misses_;
