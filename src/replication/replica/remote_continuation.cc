@@ -67,6 +67,13 @@ void RemoteContinuation::on_found(LeaderEpoch epoch, const Found& found) {
   if (!*found) return finish(epoch, true);
   const auto& [start, last] = **found;
   if (!role_.follows(epoch) || !owner_.available()) return finish(epoch, false);
+  if (last.offset < start) {  // all uploads have been deleted
+    if (!is_blank() || owner_.log().log_end() >= start) return finish(epoch, true);
+    return follower_.restart_in(epoch, {start, start},
+                                lifetime_.guard([this, epoch](const PartitionFollower::Followed& result) {
+                                  finish(epoch, result.error == ErrorCode::kNone);
+                                }));
+  }
   const auto own = owner_.log().leader_epochs().latest();
   const bool was_discarded = !is_blank() && own && own->epoch > last.epoch;
   if (was_discarded || owner_.log().log_end() > last.offset) return abort_decided(epoch, last);

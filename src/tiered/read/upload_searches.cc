@@ -46,6 +46,7 @@ class UploadSearches::Search {
       : owner_(owner), name_(std::move(name)), epoch_(epoch), done_(std::move(done)) {}
 
   void start(bool asks_store) {
+    asks_store_ = asks_store;
     owner_.catalog_.catch_up(name_.id, then(asks_store ? &Search::list_segments : &Search::conclude));
   }
 
@@ -120,9 +121,13 @@ class UploadSearches::Search {
   }
 
   // A note above this epoch may be another cluster's, and must not rule out the uploads of this one.
-  void read_note() {
+  void drop_later_notes() {
     const std::string own = leader_note_key(owner_.key_prefix_, name_, epoch_);
     while (keys_.size() > 1 && keys_.back() > own) keys_.pop_back();
+  }
+
+  void read_note() {
+    drop_later_notes();
     keys_.empty() ? catch_up_again() : read(keys_.back(), &Search::take_note, &Search::catch_up_again);
   }
 
@@ -162,7 +167,32 @@ class UploadSearches::Search {
 
   void conclude() {
     const auto log = uploaded_log_of(table_);
-    log && log->last.epoch >= epoch_ ? on_later_leader(log->last.epoch) : finish(log);
+    if (log) return log->last.epoch >= epoch_ ? on_later_leader(log->last.epoch) : finish(log);
+    if (!asks_store_) return finish(log);
+    keys_.clear();
+    list(leader_note_prefix(owner_.key_prefix_, name_), {}, &Search::read_log_start);
+  }
+
+  // Once all uploads have expired, only a note shows which offsets were given out.
+  void read_log_start() {
+    drop_later_notes();
+    keys_.empty() ? finish_empty() : read(keys_.back(), &Search::take_log_start, &Search::finish_empty);
+  }
+
+  // A damaged note hides no record here, so it does not keep the replica from leading.
+  Status take_log_start(std::string_view text) {
+    if (const auto note = parse_leader_note(text))
+      deleted_below_ = note->log_start;
+    else
+      owner_.runtime_.logger().warn("tiered",
+                                    fmt::format("ignoring {}: {}", keys_.back(), note.error().message));
+    return {};
+  }
+
+  void finish_empty() {
+    std::optional<UploadedLog> log;
+    if (deleted_below_ > Offset(0)) log = {deleted_below_, {deleted_below_ - 1, kNoLeaderEpoch}};
+    finish(log);
   }
 
   void on_later_leader(LeaderEpoch later) {
@@ -190,6 +220,8 @@ class UploadSearches::Search {
   const NamedPartition name_;
   const LeaderEpoch epoch_;
   ports::RemoteLogs::UploadedLogDone done_;
+  bool asks_store_ = false;
+  Offset deleted_below_{0};
   SegmentTable table_;
   std::deque<std::string> keys_;
   std::deque<RemoteSegment> found_;

@@ -16,7 +16,7 @@ class UploadSearches {
   UploadSearches(io::Runtime& runtime, ports::ObjectStore& store, Catalog& catalog, std::string key_prefix)
       : runtime_(runtime), store_(store), catalog_(catalog), key_prefix_(std::move(key_prefix)) {}
 
-  // `done` may run at once.
+  // `done` may run at once. If all uploads have been deleted, the log is empty: its last offset lies before its start.
   void start(const std::string& topic, const ports::RemoteLogs::Successor& successor,
              ports::RemoteLogs::UploadedLogDone done);
   void add_to(ports::TierStatus& status) const;

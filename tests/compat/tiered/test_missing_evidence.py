@@ -48,6 +48,20 @@ def test_an_only_replica_that_lost_committed_records_continues_after_the_last_up
     check_records(node, "t", 0, 50)
 
 
+def test_a_lost_replica_continues_after_uploads_that_were_deleted(context):
+    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
+    moldau(node, "topic", "trim", "t", "--before", "35", "--yes")
+    wait_until(lambda: not objects(context, "t"), PATIENCE_S, "the deletion of the uploads")
+    node.stop()
+    shutil.rmtree(node.data / "t-0")
+    moldau(node.start(), "elect", "unclean", "--all")
+    assert (listed(node, "t", EARLIEST), listed(node, "t", LATEST)) == (35, 35)
+    write(node, "t", 35, 60)
+    wait_until_remote(node, "t", 45)
+    node.kill9()
+    check_records(node.start(), "t", 35, 60)
+
+
 def test_a_wrong_store_proves_no_deletion_and_gets_no_upload(context):
     node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
     wait_until_remote(node, "t", 30)
