@@ -50,6 +50,22 @@ size_t threads_to_identify(io::FileSystem& files, const std::string& root, size_
   return file && (*file)->descriptor() >= 0 ? kThreads : 1;  // otherwise the disk is simulated
 }
 
+// A clean stop lists every log in the checkpoint, so an operator has added the others, perhaps from the backup of a deleted topic.
+void mark_added_logs(const LogDirectory& directory) {
+  constexpr CheckpointKind kKind = CheckpointKind::kRecoveryPoint;
+  std::vector<std::string> added;
+  for (const FoundLog& log : directory.found())
+    if (log.parsed.kind == LogDirectoryKind::kLog &&
+        !directory.checkpoint(kKind).contains({log.parsed.topic, log.parsed.partition}))
+      added.push_back(log.name);
+  if (added.empty()) return;
+  const auto text = directory.files().read_whole(directory.path_of(std::string(file_name(kKind))));
+  if (text.value_or("") != format_offset_checkpoint(directory.checkpoint(kKind)))
+    return;  // missing or damaged
+  for (const std::string& name : added)
+    (void)directory.files().open(directory.path_of(name).append(kDeletionMark), io::OpenMode::kCreate);
+}
+
 }  // namespace
 
 std::optional<PartitionDirectoryName> parse_partition_directory_name(std::string_view name) {
@@ -240,6 +256,7 @@ io::IoStatus LogDirectory::list() {
                ? identify()
                : read;
   }));
+  if (clean_shutdown_) mark_added_logs(*this);
   TRY(NodeState(files_, root_).replace_older_files());
   const auto is_journal = [](const io::DirectoryEntry& entry) {
     return !entry.is_directory && entry.name.starts_with(kJournalFile);

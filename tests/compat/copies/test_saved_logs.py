@@ -14,17 +14,27 @@ def delete_orders(node):
     write_many(node, "orders")
     records = node.log_bytes("orders")
     delete_on(node, "orders")
-    return records, wait_until(lambda: next(node.data.glob("orders-0.*-delete"), None), PATIENCE_S, "the renamed directory")
+    return records, wait_until(lambda: next(node.data.glob("orders-0.*-delete/partition.deleted"), None), PATIENCE_S, "the renamed directory").parent
 
 
 def test_a_log_that_is_renamed_back_is_not_deleted_again(context):
     node = context.new_broker().start()
     records, deleted = delete_orders(node)
-    node.stop()
+    node.kill9()
     deleted.rename(node.data / "orders-0")
     node.start()
     wait_until(lambda: "-stray" in moldau(node, "storage", "damage", check=False).stdout, PATIENCE_S, "an unknown log")
     assert [path.read_bytes() for path in node.data.glob("orders-0.*-stray/*.log")] == [records]
+
+
+def test_a_backup_from_before_the_deletion_is_not_deleted_again(context):
+    node = context.new_broker().start()
+    records, deleted = delete_orders(node)
+    node.stop()
+    (deleted / "partition.deleted").unlink()
+    deleted.rename(node.data / "orders-0")
+    node.start()
+    assert wait_until(lambda: next(node.data.glob("orders-0.*-stray/*.log"), None), PATIENCE_S, "a stray log").read_bytes() == records
 
 
 def test_a_log_that_is_renamed_back_on_a_running_broker_makes_room_for_a_new_topic(context):
@@ -40,7 +50,7 @@ def test_a_saved_log_survives_a_changed_topic_id(context):
     node = context.new_broker().start()
     records, deleted = delete_orders(node)
     create_on(node, "other", [1])
-    node.stop()
+    node.kill9()
     (deleted / "partition.deleted").unlink()
     shutil.copy(node.data / "other-0" / "partition.metadata", deleted)
     deleted.rename(node.data / "orders-0")
