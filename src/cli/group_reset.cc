@@ -100,8 +100,12 @@ Status reset(Session& session, const ResetOptions& options) {
   std::map<TopicPartitionName, int64_t> wanted;
   Table table{"offsets", {"topic", "partition", "before", "after"}, {}};
   for (const PlannedOffset& plan : plans) {
-    wanted[plan.name] = plan.after;
-    table.rows.push_back({plan.name.topic, plan.name.partition, Cell(plan.before), wanted[plan.name]});
+    // Any reset makes a share group forget the records that it has accepted above its start offset.
+    const bool keeps_state =
+        group.is_share() && options.to_current && plan.before && *plan.before <= plan.after;
+    if (!keeps_state) wanted[plan.name] = plan.after;
+    table.rows.push_back(
+        {plan.name.topic, plan.name.partition, Cell(plan.before), keeps_state ? *plan.before : plan.after});
   }
   const auto store = group.is_share() ? alter_share_offsets : commit_offsets;
   if (options.execute && !wanted.empty()) TRY(store(session.cluster, options.group, wanted));

@@ -33,6 +33,17 @@ def test_a_last_attempt_is_alone_in_its_response(context):
     assert sizes_of_responses(queue.member(f"last{number}") for number in range(8)) == [1] * 8
 
 
+def test_a_reset_to_the_current_offset_repeats_no_accepted_job(context):
+    queue = Queue(context)
+    queue.add(b"a", b"b", b"c")
+    member = queue.member()
+    member.receive()
+    member.confirm((0, 0, RELEASE), (1, 2, ACCEPT))
+    share_groups.heartbeat(queue.leader, "workers", -1, member="founder")
+    moldau(queue.leader, "group", "reset-offsets", "workers", "--all-topics", "--to-current", "--execute")
+    assert moldau(queue.leader, "consume", "jobs", "--share-group", "workers", "--exit").stdout.split() == ["a"]
+
+
 def test_a_fetch_of_one_job_gets_only_that_of_a_large_batch(context):
     queue = Queue(context)
     jobs = [b"%0200d" % number for number in range(400)]
