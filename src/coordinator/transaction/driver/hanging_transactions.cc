@@ -87,6 +87,7 @@ void HangingTransactions::ask_coordinators() {
   for (const auto& [open, since] : unchanged_since_)
     if (now - since >= patience_ && image_->partition(open.partition) && idle.size() < kMaxIdlePerRequest)
       idle.push_back(open);
+  if (idle.empty()) return scan_later();
   std::map<PartitionId, LeaderEpoch> coordinators;
   std::set<BrokerId> brokers;
   if (const TopicImage* topic = image_->topic(kTransactionStateTopic)) {
@@ -98,7 +99,7 @@ void HangingTransactions::ask_coordinators() {
   const auto can_respond = [&](BrokerId id) {
     return image_->broker(id) && has_conflicts_version(image_->broker(id)->features);
   };
-  if (idle.empty() || brokers.empty()) return scan_later();
+  if (brokers.empty()) return scan_later();
   if (!std::ranges::all_of(brokers, can_respond)) {
     p_.channel.logger.limited(
         io::Level::kWarn, "coordinator",
