@@ -5,6 +5,7 @@ import pytest
 
 from compat.transactions.transactional import values
 from harness import bodies_groups
+from harness.acls import acl, add_users, create_acls, log_in
 from harness.batches import TRANSACTIONAL, batch
 from harness.bodies import produce
 from harness.cluster import Cluster
@@ -13,6 +14,7 @@ from harness.raw_producer import RawProducer
 from harness.topics import STATE, append, create, create_on
 from harness.waiting import wait_until
 
+CLUSTER_AUTHORIZATION_FAILED = 31
 OFFSETS = "__consumer_offsets"
 ONE_SHARD = {"transaction.state.log.num.partitions": "1", "offsets.topic.num.partitions": "1"}
 IMPATIENT = {"transaction.max.timeout.ms": "1000"}
@@ -89,3 +91,12 @@ def test_an_idle_transaction_stays_while_a_coordinator_on_another_broker_has_it(
     producer.end(True)
     wait_until(lambda: [each["state"] for each in answer(coordinator, "txn", "list")] == ["CompleteCommit"], 30, "the commit")
     assert values(leader, 0) == ["slow"]
+
+
+def test_only_a_node_may_ask_who_owns_a_transaction(context):
+    node = add_users(context.new_broker(), ["shop"]).start()
+    request = {"idle_transactions": [{"producer_id": 1, "topic": "t", "partition_index": 0}]}
+    with log_in(node.users_port, "shop") as shop:
+        assert shop.call("ListTransactions", 2, request)["error_code"] == CLUSTER_AUTHORIZATION_FAILED
+        create_acls([node.port], [acl("shop", "ClusterAction", "Cluster", "kafka-cluster")])
+        assert shop.call("ListTransactions", 2, request)["error_code"] == 0
