@@ -2,6 +2,7 @@
 import contextlib
 import errno
 import fcntl
+import itertools
 import mmap
 import os
 import shutil
@@ -67,8 +68,10 @@ class LoopDisk:
         self.write_back()
         with open(self.folder / "filler", "ab", buffering=0) as filler:
             for step in 1 << 24, 1 << 20, 1 << 16, 1 << 12:
+                # Measuring syncs the disk. After each block, that takes minutes if a busy node frees space meanwhile.
+                steps = range((self.free_bytes - slack) // step) if slack else itertools.count()
                 try:
-                    while not slack or self.free_bytes - step >= slack:
+                    for _ in steps:
                         os.posix_fallocate(filler.fileno(), os.fstat(filler.fileno()).st_size, step)
                 except OSError as error:
                     if error.errno != errno.ENOSPC:
