@@ -14,6 +14,7 @@ import shutil
 import sys
 import tempfile
 import time
+import traceback
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[2])
 from compat.faults.soak_history import RecordedClients  # noqa: E402
@@ -90,6 +91,7 @@ def main(arguments):
         with Context(None, folder, "nodes") as context:
             told = under_load(context, "soak", disturb, new_load=SteadyLoad, file_systems=("xfs", "ext4", "xfs"), overrides=node_properties(context))
     except Exception as e:
+        traceback.print_exc()
         print(f"not ok, seed {seed}, round {rounds}: {type(e).__name__}: {e}\ndata and logs are kept in {folder}", flush=True)
         return 1
     print(f"ok, seed {seed}, {rounds} rounds: {told}", flush=True)
