@@ -312,7 +312,8 @@ void LogOpener::promote(Step& step, const TopicPartition& id) {
   const bool partial_copy =
       assigned_root(id) != entry.root && replicas_.image().metadata_version().directory_assignment;
   replicas_.set(id, LogState::kOpening);
-  p_.directories.promote(future,
+  using Copied = DataDirectories::Copied;
+  p_.directories.promote(future, partial_copy ? Copied::kPartly : Copied::kWhole,
                          [this, hold = step.hold(), id, name, entry, partial_copy](Status renamed) mutable {
                            if (renamed) {
                              found_.current.emplace(name, entry);

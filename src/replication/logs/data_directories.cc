@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "log/half_copy.h"
 
 namespace moldau {
 namespace {
@@ -205,15 +206,17 @@ void DataDirectories::create_future(size_t root, std::string topic, const TopicP
          }});
 }
 
-void DataDirectories::promote(Place future, Done done) {
+void DataDirectories::promote(Place future, Copied copied, Done done) {
   std::vector<std::string> paths;
   for (const Root& root : roots_)
     if (!root.failed) paths.push_back(root.directory->root());
   change<Status>(
       future.root,
-      [name = std::move(future.name), paths = std::move(paths)](LogDirectory& directory) -> Status {
+      [name = std::move(future.name), paths = std::move(paths), copied](LogDirectory& directory) -> Status {
         // The process may have been killed before it synced the source's directory.
         for (const std::string& path : paths) (void)directory.files().sync_dir(path);
+        // Until now, only the name says so. After an error, the load writes the mark or fails.
+        if (copied == Copied::kPartly) (void)mark_as_half_copied(directory.files(), directory.path_of(name));
         TRY(directory.rename(name, LogDirectoryKind::kLog, {}));
         return {};
       },

@@ -66,8 +66,9 @@ class DataDirectories {
               LogDone done);
   // Makes <topic>-<partition>.<suffix>-future.
   void create_future(size_t root, std::string topic, const TopicPartition& id, Uuid suffix, Done done);
+  enum class Copied : uint8_t { kWhole, kPartly };
   // Gives a future directory the partition's name, once the renaming of its source is durable.
-  void promote(Place future, Done done);
+  void promote(Place future, Copied copied, Done done);
   void on_moved_away(size_t root) { --roots_[root].partitions; }
   // To <name>.<id>-delete or -stray; `log`, if there is one, is closed by that.
   void rename(Place place, LogDirectoryKind to, Uuid random_id, std::unique_ptr<Log> log,

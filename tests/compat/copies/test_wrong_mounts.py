@@ -1,5 +1,6 @@
 """A disk is absent, or is mounted, at the worst moment."""
 import contextlib
+import os
 import re
 import signal
 
@@ -24,6 +25,14 @@ def only_replica(context, brokers=1):
     create(cluster.start(), "orders", [1], configs=TWO_IN_SYNC)
     directories(cluster, "orders")
     return cluster, broker, disk_of(broker, "orders"), write_many(broker, "orders")
+
+
+def move_slowly(broker, disk, record):
+    """Returns the future directory on the other disk of broker 1, once it has that record."""
+    alter_configs(broker.port, "1", {"replica.alter.log.dirs.io.max.bytes.per.second": "2000"}, BROKER)
+    target = next(path for path in broker.folder.glob("disk-?") if path != disk)
+    broker.call("AlterReplicaLogDirs", 2, {"dirs": [{"path": str(target), "topics": [{"name": "orders", "partitions": [0]}]}]})
+    return wait_until(lambda: [path for path in target.glob("*-future/*.log") if record.value in path.read_bytes()], PATIENCE_S, "a part")[0].parent
 
 
 def active_brokers(cluster):
@@ -70,11 +79,8 @@ def test_a_disk_that_is_mounted_under_a_running_node_stays_untouched(context):
 @pytest.mark.parametrize(("absent", "returns"), [("disk", True), ("disk", False), ("log", True)])
 def test_a_half_copied_move_waits_for_its_source(context, absent, returns):
     cluster, broker, disk, acknowledged = only_replica(context)
-    alter_configs(broker.port, "1", {"replica.alter.log.dirs.io.max.bytes.per.second": "2000"}, BROKER)
     acknowledged += [write(broker, "orders", bytes(1000)) for _ in range(200)]
-    target = next(path for path in broker.folder.glob("disk-?") if path != disk)
-    broker.call("AlterReplicaLogDirs", 2, {"dirs": [{"path": str(target), "topics": [{"name": "orders", "partitions": [0]}]}]})
-    wait_until(lambda: any(acknowledged[1].value in path.read_bytes() for path in target.glob("*-future/*.log")), PATIENCE_S, "a part")
+    move_slowly(broker, disk, acknowledged[1])
     broker.stop()
     unmount(disk) if absent == "disk" else (disk / "orders-0").rename(context.folder / "away")
     broker.start()
@@ -87,6 +93,36 @@ def test_a_half_copied_move_waits_for_its_source(context, absent, returns):
     else:
         moldau(cluster, *command)
         assert served(cluster, "orders", write(broker, "orders", b"later").offset)[0] == acknowledged[0]
+
+
+def test_a_half_copied_move_counts_as_a_missing_disk_after_a_kill_during_its_load(context):
+    cluster = new_cluster(context, 2, SMALL_FETCHES)
+    follower, leader = cluster.brokers.values()
+    with_two_disks(follower)
+    create(cluster.start(), "orders", [2, 1], configs=TWO_IN_SYNC)
+    directories(cluster, "orders")
+    acknowledged = write_many(leader, "orders") + [write(leader, "orders", bytes(1000)) for _ in range(200)]
+    disk = disk_of(follower, "orders")
+    future = move_slowly(follower, disk, acknowledged[1])
+    throttle(follower, "orders")
+    follower.stop()
+    unmount(disk)
+    os.mkfifo(future / "leader-epoch-checkpoint")  # the load hangs there
+    follower.launch()
+    fifo = future.parent / "orders-0" / "leader-epoch-checkpoint"
+    wait_until(fifo.exists, PATIENCE_S, "the renamed directory")
+    follower.kill9()
+    fifo.unlink()
+    follower.start()
+    leader.stop()
+    unmount(leader.data)
+    leader.start()
+    wait_until(lambda: "broker started without" in moldau(cluster, "controller", "status").stdout, PATIENCE_S, "the reports of both")
+    end_throttle(follower, "orders")
+    leader.stop()
+    mount(leader.data)
+    leader.start()
+    expect_served(cluster, "orders", acknowledged)
 
 
 def test_an_idle_log_that_is_moved_off_a_retired_disk_leads(context):
