@@ -60,8 +60,9 @@ void mark_added_logs(const LogDirectory& directory) {
       added.push_back(log.name);
   if (added.empty()) return;
   const auto text = directory.files().read_whole(directory.path_of(std::string(file_name(kKind))));
-  if (text.value_or("") != format_offset_checkpoint(directory.checkpoint(kKind)))
-    return;  // missing or damaged
+  if (!text || text->empty()) return;
+  const auto listed = parse_offset_checkpoint(*text);
+  if (!listed || *listed != directory.checkpoint(kKind)) return;  // damaged
   for (const std::string& name : added)
     (void)directory.files().open(directory.path_of(name).append(kDeletionMark), io::OpenMode::kCreate);
 }

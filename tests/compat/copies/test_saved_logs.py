@@ -30,7 +30,12 @@ def test_a_log_that_is_renamed_back_is_not_deleted_again(context):
 def test_a_backup_from_before_the_deletion_is_not_deleted_again(context):
     node = context.new_broker().start()
     records, deleted = delete_orders(node)
+    for name in "ab":
+        create_on(node, name, [1])
     node.stop()
+    checkpoint = node.data / "recovery-point-offset-checkpoint"
+    version, count, *logs = checkpoint.read_text().splitlines(keepends=True)
+    checkpoint.write_text("".join([version, count, *reversed(logs)]))  # Kafka writes them in any order
     (deleted / "partition.deleted").unlink()
     deleted.rename(node.data / "orders-0")
     node.start()
