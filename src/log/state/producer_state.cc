@@ -111,6 +111,7 @@ void ProducerState::remove_expired(WallMs now_ms, int64_t expiration_ms) {
     return producer.first != kSealProducer && !producer.second.in_transaction() &&
            now_ms - producer.second.last_seen_ms >= expiration_ms;
   });
+  if (producers_.size() < producers_.capacity() / 4) producers_.rehash(0);  // erasing frees no memory
   absl::erase_if(verifications_,
                  [&](const auto& running) { return now_ms - running.second.started_ms >= expiration_ms; });
 }

@@ -256,6 +256,14 @@ TEST(ProducerSnapshot, RoundTripAndDamage) {
   }
 }
 
+TEST(RestoredProducers, ExpiryFreesTheirMemory) {
+  ProducerState state;
+  for (int id = 1; id <= 1000; ++id) state.restore(ProducerId(id), {.last_seen_ms = id}, 1000);
+  state.remove_expired(1000, 1);
+  EXPECT_TRUE(state.find(ProducerId(1000)));
+  EXPECT_LT(state.entries().capacity(), 10U);
+}
+
 TEST(RestoredProducers, AStartWithAClockThatIsBehindDoesNotAgeThem) {
   ProducerState state;
   state.restore(ProducerId(1), {.epoch = ProducerEpoch(0), .last_seen_ms = 5000}, 1000);
