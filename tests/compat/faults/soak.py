@@ -35,6 +35,8 @@ WITHOUT_RESTARTS = {"alone": ("full disk",), "together": ("cut", "cut both", "pa
 def node_properties(context):
     support.bucket(context).chmod(0o777)  # the nodes run as nobody
     properties = support.tier_properties(NODES) | {"rsm.config.storage.root": str(support.bucket(context)), "offsets.topic.num.partitions": "3"}
+    # New producers come all the time. With the default expiry of a day, their state would grow throughout the run.
+    properties |= {"producer.id.expiration.ms": "300000", "producer.id.expiration.check.interval.ms": "10000"}
     for topic in ("transaction.state.log", "share.coordinator.state.topic", "rlmm.config.remote.log.metadata.topic"):
         properties |= {f"{topic}.replication.factor": str(NODES), f"{topic}.min.isr": "2", f"{topic}.num.partitions": "3"}
     return properties
