@@ -12,11 +12,13 @@ io::IoStatus mark_as_half_copied(io::FileSystem& files, const std::string& direc
   for (const io::DirectoryEntry& entry : entries) names.insert(entry.name);
   ManifestFile file(files, directory, ManifestScope::kEverything);
   TRY(file.load(names));
-  return file.apply([](LogManifest& manifest) {
-    LogDamage damage = LogDamage::from_rows(manifest.state.damage);
-    damage.set_replaces_missing_log(true);
-    manifest.state.damage = damage.rows();
-  });
+  return file.apply(
+      [](LogManifest& manifest) {
+        LogDamage damage = LogDamage::from_rows(manifest.state.damage);
+        damage.set_replaces_missing_log(true);
+        manifest.state.damage = damage.rows();
+      },
+      ManifestWrite::kRequired);
 }
 
 }  // namespace moldau

@@ -215,7 +215,7 @@ void DataDirectories::promote(Place future, Copied copied, Done done) {
       [name = std::move(future.name), paths = std::move(paths), copied](LogDirectory& directory) -> Status {
         // The process may have been killed before it synced the source's directory.
         for (const std::string& path : paths) (void)directory.files().sync_dir(path);
-        // Until now, only the name says so. After an error, the load writes the mark or fails.
+        // Until now, only the name says so. After an error, the load tries again.
         if (copied == Copied::kPartly) (void)mark_as_half_copied(directory.files(), directory.path_of(name));
         TRY(directory.rename(name, LogDirectoryKind::kLog, {}));
         return {};

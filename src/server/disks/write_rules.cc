@@ -1,6 +1,7 @@
 #include "server/disks/write_rules.h"
 
 #include "log/journal/journal_format.h"
+#include "log/manifest/manifest_format.h"
 #include "log/state/segment_names.h"
 #include "metadata/topic_names.h"
 
@@ -14,7 +15,8 @@ io::WriteRule write_rule_of(std::string_view path) {
   if (slash == std::string_view::npos) return {.urgency = Urgency::kNode};
   const std::string_view directory = path.substr(0, slash), name = path.substr(slash + 1);
   const std::string_view topic = directory.substr(0, directory.rfind('-'));
-  if (directory.ends_with("-future") || directory == "remote-log-index-cache")
+  if ((directory.ends_with("-future") && !name.starts_with(kManifestFile)) ||
+      directory == "remote-log-index-cache")
     return {.use = io::SpaceUse::kNewData};
   // The metadata log is only copied for a repair, without which the node cannot start and free space.
   if (name.ends_with(kCleanedSuffix))
