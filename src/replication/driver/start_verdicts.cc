@@ -78,12 +78,17 @@ void StartVerdicts::on_registered(bool claim_refused) {
 ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const HostedLog& where,
                                            const Found& found) const {
   const Uuid directory = replicas_.assigned(id)->directory_of(p_.self);
+  // An earlier start has promoted the target of a move, and has ended before the controller knew.
+  const bool is_unreported_copy = found.log && found.log->damage().replaces_missing_log() &&
+                                  replicas_.assigned(id)->is_clean_member(p_.self) &&
+                                  !directory.is_reserved() &&
+                                  p_.directories.root_of(directory) != where.place.root;
   ReplicaEvidence evidence{
       .claim = claim_ != StopClaim::kSynced || synced_.contains(id) ? claim_ : StopClaim::kNone,
       .directory_gone =
           directory == kLostDirectory || (!directory.is_reserved() && !p_.directories.root_of(directory)),
       .log_end = found.log ? std::optional(found.log->log_end()) : std::nullopt,
-      .partial_copy = found.partial_copy,
+      .partial_copy = found.partial_copy || is_unreported_copy,
       .set_aside = strays_.contains(id),
       .damaged = found.log && !found.log->damage().ranges().empty(),
       .listed_end = found.log ? found.log->damage().lost_end() : Offset(0)};

@@ -1,5 +1,6 @@
 """A disk is absent, or is mounted, at the worst moment."""
 import contextlib
+import json
 import os
 import re
 import signal
@@ -35,11 +36,15 @@ def move_slowly(broker, disk, record):
     return wait_until(lambda: [path for path in target.glob("*-future/*.log") if record.value in path.read_bytes()], PATIENCE_S, "a part")[0].parent
 
 
-def active_brokers(cluster):
+def image_of(cluster):
     with Connection(cluster.controller.port) as connection:
         log = MetadataLog(connection)
         log.follow()
-        return set(filter(log.image.is_active, cluster.brokers))
+        return log.image
+
+
+def active_brokers(cluster):
+    return set(filter(image_of(cluster).is_active, cluster.brokers))
 
 
 def test_the_empty_target_of_a_reassignment_does_not_replace_a_missing_disk(context):
@@ -95,24 +100,52 @@ def test_a_half_copied_move_waits_for_its_source(context, absent, returns):
         assert served(cluster, "orders", write(broker, "orders", b"later").offset)[0] == acknowledged[0]
 
 
-def test_a_half_copied_move_counts_as_a_missing_disk_after_a_kill_during_its_load(context):
+def half_moved(context, replicas):
+    """Returns the cluster, the source disk and the future directory of broker 1, and the records."""
     cluster = new_cluster(context, 2, SMALL_FETCHES)
-    follower, leader = cluster.brokers.values()
-    with_two_disks(follower)
-    create(cluster.start(), "orders", [2, 1], configs=TWO_IN_SYNC)
+    mover, leader = cluster.brokers[1], cluster.brokers[replicas[0]]
+    with_two_disks(mover)
+    create(cluster.start(), "orders", replicas, configs=TWO_IN_SYNC)
     directories(cluster, "orders")
     acknowledged = write_many(leader, "orders") + [write(leader, "orders", bytes(1000)) for _ in range(200)]
-    disk = disk_of(follower, "orders")
-    future = move_slowly(follower, disk, acknowledged[1])
+    disk = disk_of(mover, "orders")
+    return cluster, disk, move_slowly(mover, disk, acknowledged[1]), acknowledged
+
+
+def kill_during_load(broker, future):
+    os.mkfifo(future / "leader-epoch-checkpoint")  # the load hangs there
+    broker.launch()
+    fifo = future.parent / "orders-0" / "leader-epoch-checkpoint"
+    wait_until(fifo.exists, PATIENCE_S, "the renamed directory")
+    broker.kill9()
+    fifo.unlink()
+
+
+def test_a_half_copied_move_is_not_eligible_after_a_stop_during_its_load(context):
+    cluster, disk, future, acknowledged = half_moved(context, [1, 2])
+    mover, complete = cluster.brokers.values()
+    complete.stop()
+    mover.stop()
+    (disk / "orders-0").rename(context.folder / "away")
+    kill_during_load(mover, future)
+    for root in (disk, future.parent):  # as SIGTERM would have left them
+        (root / ".kafka_cleanshutdown").write_text(json.dumps({"version": 0, "brokerEpoch": image_of(cluster).brokers[1]["epoch"]}))
+    mover.start()
+    described = mover.call("DescribeTopicPartitions", 0, {"topics": [{"name": "orders"}]})["topics"][0]["partitions"][0]
+    assert (described["leader_id"], described["eligible_leader_replicas"]) == (-1, [2])
+    complete.start()
+    expect_served(cluster, "orders", acknowledged)
+
+
+def test_a_half_copied_move_counts_as_a_missing_disk_after_a_kill_during_its_load(context):
+    cluster, disk, future, acknowledged = half_moved(context, [2, 1])
+    follower, leader = cluster.brokers.values()
     throttle(follower, "orders")
     follower.stop()
     unmount(disk)
-    os.mkfifo(future / "leader-epoch-checkpoint")  # the load hangs there
-    follower.launch()
-    fifo = future.parent / "orders-0" / "leader-epoch-checkpoint"
-    wait_until(fifo.exists, PATIENCE_S, "the renamed directory")
-    follower.kill9()
-    fifo.unlink()
+    follower.properties["moldau.disk.reserve.bytes"] = str(1 << 60)  # that stops a move, but not its mark
+    kill_during_load(follower, future)
+    del follower.properties["moldau.disk.reserve.bytes"]
     follower.start()
     leader.stop()
     unmount(leader.data)
