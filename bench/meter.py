@@ -44,6 +44,7 @@ class MeteredNode:
         self.subject = new_subject("moldau", folder, {"moldau.lanes": str(lanes)})
         self._file = folder.resolve() / "call-counts"
         self._file.write_bytes(bytes(CALL_COUNTS.size))
+        self._wake_ups: dict[pathlib.Path, int] = {}  # of each thread when it was last seen, as idle ones end
         broker = self.subject.broker
         broker.program, broker.formatted = PROGRAM, False
         broker.environment = {**os.environ, "LD_PRELOAD": str(PROGRAMS / "libcall_counter.so"), "CALL_COUNTS": str(self._file)}
@@ -73,6 +74,7 @@ class MeteredNode:
     def _totals(self) -> Counts:
         allocations, allocated_bytes, locks = CALL_COUNTS.unpack(self._file.read_bytes())
         assert allocations, f"libcall_counter.so is not loaded:\n{self.subject.broker.log_tail()}"
-        threads = "".join(path.read_text() for path in pathlib.Path(f"/proc/{self.subject.process.pid}/task").glob("*/status"))
-        return {"allocations": allocations, "allocated bytes": allocated_bytes, "locks": locks,
-                "wake-ups": sum(map(int, re.findall(r"^voluntary_ctxt_switches:\s+(\d+)", threads, re.MULTILINE)))}
+        for status in pathlib.Path(f"/proc/{self.subject.process.pid}/task").glob("*/status"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                self._wake_ups[status] = int(re.findall(r"^voluntary_ctxt_switches:\s+(\d+)", status.read_text(), re.MULTILINE)[0])
+        return {"allocations": allocations, "allocated bytes": allocated_bytes, "locks": locks, "wake-ups": sum(self._wake_ups.values())}

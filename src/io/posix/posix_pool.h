@@ -1,4 +1,5 @@
 // PosixPool: a few threads for what waits for disks. They are made when there is work and none is free.
+// All but the first end when they are idle, because the allocator keeps megabytes for a thread that has used a large buffer.
 //
 // The queue has no limit of its own. Callers bound it: each has a fixed number of tasks under way for a partition, a directory or
 // a request, and starts the next from the callback.
@@ -34,17 +35,25 @@ class PosixPool final : public BlockingPool {
     Task work;
     Task done;
   };
-  void serve(int number);
+  enum class State : uint8_t { kEnded, kIdle, kBusy };
+  struct Worker {
+    State state = State::kEnded;
+    std::condition_variable wanted;
+    std::thread thread;
+  };
+  void start_thread();
+  void serve(Worker& worker, int number);
+  bool await_work(Worker& worker, std::unique_lock<std::mutex>& lock);
+  void reap(std::unique_lock<std::mutex>& lock);
 
   const std::string name_;  // of its threads
   const int most_threads_;
   void (*const prepare_thread_)();
   std::mutex mutex_;  // guards all below
-  std::condition_variable wanted_;
   std::deque<Job> jobs_;
-  int free_ = 0;
   bool finishing_ = false;
-  std::vector<std::thread> threads_;
+  std::deque<Worker> workers_;      // the first idle one gets a job, so that the others can end
+  std::vector<std::thread> ended_;  // the next worker without a job joins them
   std::unique_ptr<PosixPool> express_;
 };
 
