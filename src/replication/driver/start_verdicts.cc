@@ -79,10 +79,11 @@ ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const Hoste
                                            const Found& found) const {
   const Uuid directory = replicas_.assigned(id)->directory_of(p_.self);
   // An earlier start has promoted the target of a move, and has ended before the controller knew.
-  const bool is_unreported_copy = found.log && found.log->damage().replaces_missing_log() &&
-                                  replicas_.assigned(id)->is_clean_member(p_.self) &&
-                                  !directory.is_reserved() &&
-                                  p_.directories.root_of(directory) != where.place.root;
+  // If the source's whole disk is absent, the registration has told it.
+  const bool is_unreported_copy =
+      found.log && found.log->damage().replaces_missing_log() &&
+      replicas_.assigned(id)->is_clean_member(p_.self) &&
+      p_.directories.root_of(directory).value_or(where.place.root) != where.place.root;
   ReplicaEvidence evidence{
       .claim = claim_ != StopClaim::kSynced || synced_.contains(id) ? claim_ : StopClaim::kNone,
       .directory_gone =
