@@ -69,10 +69,11 @@ def main(arguments):
     choose, rounds, ends = random.Random(seed), 0, time.monotonic() + minutes * 60
     folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-soak-"))
     folder.chmod(0o755)
+    usage = Usage()
 
     def disturb(islands, topic, load):
         nonlocal rounds
-        running, usage = start_applications(context, islands), Usage()
+        running = start_applications(context, islands)
         with RecordedClients(islands, create_recorded_topics(islands)) as clients:
             while time.monotonic() < ends or not usage.has_enough:
                 rounds += 1
@@ -88,10 +89,11 @@ def main(arguments):
             print("history checker:", clients.check(folder / "history.txt"), flush=True)
         applications.check_nothing_is_lost(islands, running)
         assert support.objects(context, "tiered") and support.objects(context, applications.TOPIC), "nothing was uploaded"
-        print(f"{len(running.events('committed'))} transactions;", usage.check(), flush=True)
+        print(f"{len(running.events('committed'))} transactions", flush=True)
     try:
         with Context(None, folder, "nodes") as context:
             told = under_load(context, "soak", disturb, new_load=SteadyLoad, file_systems=("xfs", "ext4", "xfs"), overrides=node_properties(context))
+        print(usage.check(), flush=True)
     except Exception as e:
         traceback.print_exc()
         print(f"not ok, seed {seed}, round {rounds}: {type(e).__name__}: {e}\ndata and logs are kept in {folder}", flush=True)

@@ -23,10 +23,12 @@ class Usage:
     def check(self):
         """Compares the last third of the samples with the middle one; caches fill in the first. Returns the medians as text."""
         assert self.has_enough
-        lines = []
+        lines, grown = [], []
         for (number, unit), values in self.samples.items():
             third = len(values) // 3
             before, after = statistics.median(values[third:-third]), statistics.median(values[-third:])
             lines.append(f"node {number}: from {before:.0f} to {after:.0f} {unit}")
-            assert after <= before + SLACK[unit], f"{lines[-1]}: {list(map(round, values))}"
+            if after > before + SLACK[unit]:
+                grown.append(f"{lines[-1]}: {list(map(round, values))}")
+        assert not grown, "\n".join(grown)
         return "; ".join(lines)
