@@ -7,19 +7,21 @@ import functools
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import time
 from collections.abc import Mapping, Sequence
 
+from passed_parts import clean_commit
 from progress import showing, status_in
 from user_cache import CACHE
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CHECKS = {
     "check": "./dev check",
-    "all": "./dev test --all",
-    "sanitize": "./dev test --sanitize",
+    "all": './dev test --all --resume "$PASSED_PARTS"',
+    "sanitize": './dev test --sanitize --resume "$PASSED_PARTS"',
     "planted": "./dev planted && ./dev planted --processes",
     "seeds": "./dev sim MINUTES=30",
     "soak": './dev soak 60 "$(date +%s)"',
@@ -34,13 +36,6 @@ class Outcome:
     result: str = "not run"
     minutes: float = 0
     last_line: str = ""
-
-
-def clean_commit(root: pathlib.Path) -> str | None:
-    """None if the work tree differs from it."""
-    def git(*arguments: str) -> str:
-        return subprocess.check_output(["git", *arguments], cwd=root, text=True).strip()
-    return None if git("status", "--porcelain") else git("rev-parse", "HEAD")
 
 
 class ReleaseCheck:
@@ -63,6 +58,8 @@ class ReleaseCheck:
     def run(self, names: Sequence[str]) -> None:
         """Without names, it runs the checks that have not passed."""
         for name in names or [name for name in self.checks if self.outcome(name).result != "passed"]:
+            if self.outcome(name).result == "passed":
+                shutil.rmtree(self.folder / name, ignore_errors=True)
             self._store(name, Outcome("stopped"))
             outcome = self._execute(name)
             if clean_commit(self.root) != self.commit:
@@ -77,6 +74,7 @@ class ReleaseCheck:
         # Such variables select another program, or fewer seeds and cases.
         environment = {key: value for key, value in os.environ.items()
                        if key == "MOLDAU_JOBS" or not key.startswith(("MOLDAU", "PYTEST_", "GTEST_"))}
+        environment["PASSED_PARTS"] = str(self.folder / name)
         with open(log, "w") as output, showing(name, functools.partial(status_in, log), interval_s=60):
             code = subprocess.call(["sh", "-c", self.checks[name]], cwd=self.root, env=environment, stdin=subprocess.DEVNULL,
                                    stdout=output, stderr=subprocess.STDOUT)

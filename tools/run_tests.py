@@ -11,6 +11,7 @@ import time
 from collections.abc import Mapping, Sequence
 
 from junit import Result, read_junit
+from passed_parts import PassedParts
 from progress import showing, status_in
 from python_tools import program
 
@@ -47,7 +48,8 @@ class Part:
 
 
 class Run:
-    def __init__(self) -> None:
+    def __init__(self, passed: PassedParts | None = None) -> None:
+        self.passed = passed
         self.results: list[Result] = []
         self.times: list[str] = []
 
@@ -55,6 +57,9 @@ class Run:
         """Runs the part, prints its failures and its time, and returns whether it passed."""
         log = LOGS / f"{part.name.replace(' ', '-')}.log"
         report = log.with_suffix(".xml")
+        if self.passed and (earlier := self.passed.results(report)):
+            self.record(f"{part.name} (earlier)", earlier, 0)
+            return True
         report.unlink(missing_ok=True)
         command = [word.replace("{report}", str(report)) for word in part.command]
         has_report = command != list(part.command)
@@ -70,6 +75,8 @@ class Run:
             results.append(Result(part.name, "failed", f"{log.read_text(errors='replace')[-6000:]}\nexit code {code}, {len(results)} tests"))
         elif part.is_test and not has_report:
             results.append(Result(part.name, "passed"))
+        if self.passed and has_report and not count(results, "failed"):
+            self.passed.keep(report)
         self.record(part.name, results, time.monotonic() - started)
         return not count(results, "failed")
 
@@ -189,12 +196,16 @@ def main() -> int:
     parser.add_argument("-k", action="append", default=[], metavar="EXPRESSION", help="the cases of tests/ that pytest's -k picks")
     parser.add_argument("--all", action="store_true", help="also the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
     parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan, and the fuzzers; --all fuzzes longer")
+    parser.add_argument("--resume", type=pathlib.Path, metavar="FOLDER",
+                        help="skip the parts whose reports in that folder have passed on this commit; one folder for each kind of run")
     options = parser.parse_args()
     names = options.names + options.k
     if options.sanitize and names:
         parser.error("--sanitize takes no names")
+    if options.resume and names:
+        parser.error("--resume takes no names")
     LOGS.mkdir(parents=True, exist_ok=True)
-    run, started = Run(), time.monotonic()
+    run, started = Run(PassedParts(ROOT, options.resume) if options.resume else None), time.monotonic()
     if options.sanitize:
         run_sanitized(run, options.all)
     elif not names:

@@ -2,7 +2,9 @@
 import subprocess
 
 import pytest
-from release_check import ReleaseCheck, clean_commit
+import run_tests
+from passed_parts import PassedParts, clean_commit
+from release_check import ReleaseCheck
 
 COMMIT = "git -c user.name=test -c user.email=test@example.org commit -q --allow-empty -m test"
 
@@ -36,3 +38,33 @@ def test_a_change_of_the_work_tree_ends_it(root, change):
 def test_the_environment_selects_no_other_program(root, monkeypatch):
     monkeypatch.setenv("MOLDAU", "other")
     assert results(root, {"own": 'test -z "$MOLDAU"'}) == (True, ["passed"])
+
+
+def test_only_a_check_that_has_passed_forgets_its_parts(root):
+    checks = {"twice": 'test -e "$PASSED_PARTS" || { mkdir "$PASSED_PARTS"; false; }'}
+    assert [results(root, checks, "twice")[0] for _ in range(3)] == [False, True, False]
+
+
+def run_part(root, monkeypatch, command):
+    """Returns whether the command ran, and the outcomes of the run."""
+    monkeypatch.setattr(run_tests, "ROOT", root)
+    monkeypatch.setattr(run_tests, "LOGS", root / "build")
+    (root / "build").mkdir(exist_ok=True)
+    (root / "build/ran").unlink(missing_ok=True)
+    run = run_tests.Run(PassedParts(root, root / "build/parts"))
+    run.part(run_tests.Part("cases", ["sh", "-c", f"touch build/ran; echo '<testcase/>' >{{report}}; {command}"]))
+    return (root / "build/ran").exists(), [result.outcome for result in run.results]
+
+
+def test_a_part_that_has_passed_counts_again_only_on_the_same_commit(root, monkeypatch):
+    assert run_part(root, monkeypatch, "false") == (True, ["passed", "failed"])
+    assert run_part(root, monkeypatch, "true") == (True, ["passed"])
+    assert run_part(root, monkeypatch, "true") == (False, ["passed"])
+    subprocess.run(COMMIT.split(), cwd=root, check=True)
+    assert run_part(root, monkeypatch, "true") == (True, ["passed"])
+
+
+def test_a_part_is_not_kept_if_the_work_tree_has_changed(root, monkeypatch):
+    run_part(root, monkeypatch, "touch new")
+    (root / "new").unlink()
+    assert run_part(root, monkeypatch, "true") == (True, ["passed"])
