@@ -4,7 +4,7 @@ import os
 import statistics
 
 SLACK = {"MB": 8, "descriptors": 20}
-LEAST_SAMPLES = 9
+LEAST_SAMPLES = 30  # the sockets of reconnecting clients vary by more than the slack, so each median needs ten
 
 
 class Usage:
