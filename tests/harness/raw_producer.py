@@ -11,6 +11,8 @@ RETRIABLE = (6, 14, 15, 16, 19, 51)
 class RawProducer:
     """Uses transaction.version 2. `broker` is the coordinator and leads partition 0 of the topic; assign another after a failover."""
 
+    retriable = RETRIABLE
+
     def __init__(self, broker, name, topic, timeout_ms=600_000):
         self.broker, self.name, self.topic = broker, name, topic
         self._request("FindCoordinator", 3, {"key": name, "key_type": 1})
@@ -37,7 +39,7 @@ class RawProducer:
     def _request(self, api, version, body, result_of=lambda response: response):
         def attempt():
             result = result_of(call(self.broker.port, api, version, body))
-            return None if result["error_code"] in RETRIABLE else result
+            return None if result["error_code"] in self.retriable else result
         result = wait_until(attempt, 60, f"{api} of {self.name}")
         assert result["error_code"] == 0, (api, result)
         return result

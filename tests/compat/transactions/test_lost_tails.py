@@ -3,10 +3,11 @@ import os
 
 import pytest
 
+from compat.copies.nodes import new_cluster
 from compat.transactions.transactional import values
 from harness.commands import answer
 from harness.raw_producer import RawProducer
-from harness.topics import STATE, create_on
+from harness.topics import STATE, create, create_on
 from harness.waiting import wait_until
 
 INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE = 47, 48
@@ -55,6 +56,24 @@ def test_a_commit_does_not_include_an_earlier_transaction(node, topic):
         RawProducer(node, "writer", "out")  # its response shows that the completion is stored
     lose_power(node, topic, size)
     fail_once(node, INVALID_TXN_STATE)
+    assert values_after_a_commit(node) == ["after"]
+
+
+def test_the_timeout_ends_an_earlier_transaction_in_a_replicated_partition(context):
+    cluster = new_cluster(context, 2, {"transaction.state.log.num.partitions": "1",
+                                       "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100"}).start()
+    node = cluster.brokers[1]
+    create(cluster, STATE, [1])
+    create(cluster, "out", [1, 2], configs={"retention.ms": "-1", "segment.ms": str(2**62)})
+    producer = RawProducer(node, "writer", "out")
+    size = len(node.log_bytes(STATE))
+    producer.send(b"never committed")
+    lose_power(node, STATE, size)
+    cluster.wait_for("out", lambda partition: len(partition["isr_nodes"]) == 2, "both replicas in sync")
+    cluster.brokers[2].stop()  # the coordinator leads the partition again
+    with pytest.raises(AssertionError, match=f"'error_code': {INVALID_PRODUCER_EPOCH}"):
+        RawProducer(node, "writer", "out", timeout_ms=1000).send(b"refused")
+    assert "the marker is lost" in node.log.read_text()
     assert values_after_a_commit(node) == ["after"]
 
 
