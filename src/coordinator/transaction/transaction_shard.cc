@@ -130,10 +130,8 @@ TransactionPlan end_with_epoch_bump(const TransactionMetadata& current, const En
   if (sender.id != current.producer.id && !retry_after_rotation)
     return only_result(ErrorCode::kInvalidProducerIdMapping);
   if (sender == current.producer) {
-    // Brokers may have begun the transaction at a newer coordinator. This refusal is fatal for the producer, so it waits for a write,
-    // which a replaced coordinator cannot commit.
     if (request.commit && current.state != TransactionState::kOngoing)
-      return {.result = {ErrorCode::kInvalidTxnState}, .next = current};
+      return only_result(ErrorCode::kInvalidTxnState);
     return decide(current, request.commit, true, input);
   }
   const bool is_retry = retry_after_rotation || sender.epoch.value + 1 == current.producer.epoch.value;

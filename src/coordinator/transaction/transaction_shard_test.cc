@@ -142,10 +142,8 @@ TEST_F(TransactionShardTest, ADelayedEndTxnDoesNotEndTheNextTransaction) {
   EXPECT_EQ(state().state, kOngoing);
 }
 
-TEST_F(TransactionShardTest, TheCommitOfAnUnknownTransactionIsRefusedOnlyWithAWrite) {
+TEST_F(TransactionShardTest, TheCommitOfAnUnknownTransactionIsRefused) {
   EXPECT_EQ(end(init().producer, true).error, kInvalidTxnState);
-  ASSERT_EQ(log_.size(), 2U);
-  EXPECT_EQ(log_[0].value, log_[1].value);
 }
 
 TEST_F(TransactionShardTest, AnAbortWithoutPartitionsBumpsTheEpoch) {

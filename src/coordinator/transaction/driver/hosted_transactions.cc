@@ -40,6 +40,16 @@ void HostedTransactions::submit(ShardOperation& operation, Request request,
   } else if (plan.result.error == ErrorCode::kConcurrentTransactions) {
     if (Ending& ending = ending_.at(id); ending.holds_requests)
       return ending.held.push_back(std::move(request));
+  } else if (plan.result.error != ErrorCode::kNone || !plan.result.missing.empty()) {
+    // The producer may have gone on at a newer coordinator, and a refusal can end it. So the response waits for a write of the
+    // unchanged state, which a replaced coordinator cannot commit.
+    const TransactionMetadata* current = shard_.find(id);
+    ShardWrite unchanged;
+    unchanged.records.push_back(current ? transaction_record(id, *current, feature_level_, stores_last_epoch_)
+                                        : transaction_tombstone(id));
+    unchanged.any_size = true;
+    if (const ErrorCode error = operation.append(unchanged); error != ErrorCode::kNone)
+      return operation.respond<TransactionResult>(std::move(request.reply), fail(storing_error(error)));
   }
   operation.respond<TransactionResult>(std::move(request.reply), std::move(plan.result));
 }
