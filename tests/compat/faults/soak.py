@@ -88,6 +88,7 @@ def main(arguments):
                     usage.sample(islands.nodes)
             print("history checker:", clients.check(folder / "history.txt"), flush=True)
         applications.check_nothing_is_lost(islands, running)
+        assert "StreamsException" not in running.queues.java.output(), "a thread of Kafka Streams has died: see queue.log"
         assert support.objects(context, "tiered") and support.objects(context, applications.TOPIC), "nothing was uploaded"
         print(f"{len(running.events('committed'))} transactions", flush=True)
     try:
