@@ -27,21 +27,6 @@ bool is_new_producer(const Log& log, ProducerId producer) {
   return !known || known->epoch == kNoProducerEpoch;
 }
 
-// The log refuses a new producer epoch while it lacks the marker of the earlier one, and that error ends an application. But a
-// leader with followers may have been replaced, and its successor then has the marker. So the client must look for the leader and
-// retry. If the marker is really lost, the abort after a timeout writes one.
-Error as_leader_refusal(Error refusal, const PartitionLog& owner, const Leader& leader, Bytes batches) {
-  if (refusal.code != ErrorCode::kInvalidTxnState || !leader.has_followers()) return refusal;
-  const BatchHeader batch(batches.data());
-  const ProducerEntry* known = owner.log().producers().find(batch.producer_id());
-  if (!known || !known->in_transaction() || known->epoch >= batch.producer_epoch()) return refusal;
-  refusal.code = ErrorCode::kNotLeaderOrFollower;
-  refusal.message =
-      fmt::format("{}: {}. Another broker leads now, or the marker is lost", owner.name(), refusal.message);
-  owner.host().logger.limited(io::Level::kWarn, "replication", refusal.message);
-  return refusal;
-}
-
 }  // namespace
 
 BundledAppend::BundledAppend(io::Lane& lane, ports::AppendRequest request, ports::AppendDone callback)
@@ -314,8 +299,8 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
                       owner_.name() + " has refused an earlier batch; retry that one first");
   }
   if (!appended)
-    return Written{.outcome = failed_append(
-                       as_leader_refusal(std::move(appended).error(), owner_, *role_.leader(), batches))};
+    return Written{.outcome = failed_append(missing_markers_.review(
+                       std::move(appended).error(), BatchHeader(batches.data()), owner_, role_))};
   if (appended->needs_open) return std::nullopt;
   if (!appended->duplicate) {
     if (const auto batch = SequencedBatch::of(batches)) {
@@ -380,7 +365,9 @@ Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGua
                                                        .guard = guard,
                                                        .transaction_version = transaction_version});
   owner_.note_append(appended);
-  if (!appended) return std::unexpected(as_leader_refusal(appended.error(), owner_, *role_.leader(), batch));
+  if (!appended)
+    return std::unexpected(
+        missing_markers_.review(appended.error(), BatchHeader(batch.data()), owner_, role_));
   const Offset end = appended->last_offset + int64_t{1};
   role_.show_when_durable();
   return end;

@@ -5,6 +5,7 @@
 //                └───────────┴──► AppendQueue, if the step needs the pool
 #pragma once
 #include "log/state/producer_refusals.h"
+#include "replication/replica/missing_markers.h"
 #include "replication/replica/partition_checkpoint.h"
 
 namespace moldau {
@@ -55,7 +56,10 @@ class PartitionAppender {
   void note_request(const AppendCall& call, ErrorCode error);
   const metrics::ProduceTraffic& traffic() const { return traffic_; }
 
-  void begin_epoch() { refusals_ = ProducerRefusals(host_.lane.clock().now()); }
+  void begin_epoch() {
+    refusals_ = ProducerRefusals(host_.lane.clock().now());
+    missing_markers_ = {};
+  }
   void abandon_waits() { appends_.abandon(role_.known_leader()); }
   // Forgets producers that have been idle for producer.id.expiration.ms.
   void expire_producers();
@@ -92,6 +96,7 @@ class PartitionAppender {
   AppendQueue appends_{host_.lane, host_.queued_append_bytes};
   ProducerRefusals refusals_;
   ProducerRefusals retriable_refusals_;  // also those from before this leader epoch
+  MissingMarkers missing_markers_;
   LeaderEpoch doubted_in_ = kNoLeaderEpoch;
   Instant doubted_since_;
 };

@@ -59,9 +59,8 @@ def test_a_commit_does_not_include_an_earlier_transaction(node, topic):
     assert values_after_a_commit(node) == ["after"]
 
 
-def test_the_timeout_ends_an_earlier_transaction_in_a_replicated_partition(context):
-    cluster = new_cluster(context, 2, {"transaction.state.log.num.partitions": "1",
-                                       "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100"}).start()
+def test_a_leader_with_an_idle_follower_refuses_the_next_transaction_too(context):
+    cluster = new_cluster(context, 2, {"transaction.state.log.num.partitions": "1"}).start()
     node = cluster.brokers[1]
     create(cluster, STATE, [1])
     create(cluster, "out", [1, 2], configs={"retention.ms": "-1", "segment.ms": str(2**62)})
@@ -70,10 +69,8 @@ def test_the_timeout_ends_an_earlier_transaction_in_a_replicated_partition(conte
     producer.send(b"never committed")
     lose_power(node, STATE, size)
     cluster.wait_for("out", lambda partition: len(partition["isr_nodes"]) == 2, "both replicas in sync")
-    cluster.brokers[2].stop()  # the coordinator leads the partition again
-    with pytest.raises(AssertionError, match=f"'error_code': {INVALID_PRODUCER_EPOCH}"):
-        RawProducer(node, "writer", "out", timeout_ms=1000).send(b"refused")
-    assert "the marker is lost" in node.log.read_text()
+    answer(cluster, "elect", "preferred", "--all")
+    fail_once(node, INVALID_TXN_STATE)
     assert values_after_a_commit(node) == ["after"]
 
 
