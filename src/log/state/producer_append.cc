@@ -99,9 +99,9 @@ Result<std::optional<DuplicateBatch>> ProducerAppend::add(const BatchHeader& bat
 
   if (batch.is_transactional()) {
     auto running = state_.verifications_.find(id);
-    // With transactions v2 the next transaction of the epoch that a marker begins may be in verification already.
+    // With transactions v2 a transaction of the epoch that a marker begins, or of a later one, may be in verification already.
     const bool next_began = running != state_.verifications_.end() && running->second.supports_epoch_bump &&
-                            batch.is_control() && batch.producer_epoch() == running->second.epoch;
+                            batch.is_control() && batch.producer_epoch() <= running->second.epoch;
     if (running != state_.verifications_.end() && !next_began) verified_.push_back(id);
   }
   return std::nullopt;

@@ -183,6 +183,20 @@ TEST(ProducerState, VerificationGuardsTheFirstTransactionalBatch) {
   EXPECT_EQ(send(guard, 2).error, ErrorCode::kInvalidTxnState);  // the guard of the transaction before
 }
 
+TEST(ProducerState, AMarkerSparesOnlyTheVerificationOfALaterTransaction) {
+  for (const int16_t marker_epoch : {int16_t{1}, int16_t{2}, int16_t{3}}) {
+    Producers p;
+    ASSERT_EQ(p.data(1, 0, 0, 1, true).error, ErrorCode::kNone);
+    const VerificationGuard guard =
+        p.state.start_verification(ProducerId(1), 0, ProducerEpoch(2), true, p.now);
+    ASSERT_EQ(p.marker(1, marker_epoch, true, 0, 2).error, ErrorCode::kNone);
+    const auto batch = make_batch(
+        {.base_offset = p.next, .producer_id = 1, .producer_epoch = 2, .sequence = 0, .transactional = true});
+    EXPECT_EQ(p.append(batch, {.guard = guard}).error,
+              marker_epoch <= 2 ? ErrorCode::kNone : ErrorCode::kInvalidProducerEpoch);
+  }
+}
+
 TEST(ProducerState, LateRetryDoesNotFailTheNextTransaction) {
   Producers p;
   ASSERT_EQ(p.data(1, 0, 0, 1, true).error, ErrorCode::kNone);
