@@ -235,6 +235,7 @@ void GroupCoordinator::each_group(const std::vector<std::string_view>& groups, C
       from, groups,
       [plan = std::move(plan)](HostedGroups& hosted, ShardOperation& operation,
                                std::span<const size_t> indexes) -> Result<Planned> {
+        if (operation.is_cut_off()) return fail(ErrorCode::kNotCoordinator);
         Planned out;
         out.response.reserve(indexes.size());
         for (const size_t i : indexes) out.response.push_back(plan(hosted, i, out.arena, out.effects));
