@@ -116,7 +116,9 @@ TransactionPlan end_with_same_epoch(const TransactionMetadata& current, const En
   if (const ErrorCode error = check_producer(current, request.producer); error != ErrorCode::kNone)
     return only_result(error);
   if (current.state == TransactionState::kOngoing) return decide(current, request.commit, false, input);
-  if (has_completed_as(current, request.commit)) return only_result(ErrorCode::kNone, current.producer);
+  // It may be no retry, but end a later transaction that began at a newer coordinator. A replaced one cannot commit this write.
+  if (has_completed_as(current, request.commit))
+    return {.result = {ErrorCode::kNone, current.producer}, .next = current};
   return only_result(ErrorCode::kInvalidTxnState);
 }
 
