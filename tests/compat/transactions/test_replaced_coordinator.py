@@ -5,10 +5,9 @@ from compat.copies.nodes import new_cluster
 from harness.client import Connection, call
 from harness.cluster import stalled
 from harness.raw_producer import RETRIABLE, RawProducer
-from harness.topics import create
+from harness.topics import OFFSETS, STATE, create
 from harness.waiting import wait_until
 
-STATE = "__transaction_state"
 NOT_COORDINATOR = 16
 
 
@@ -54,7 +53,7 @@ def test_a_replaced_coordinator_does_not_take_a_commit_without_an_epoch_bump_for
 def test_a_group_coordinator_that_is_cut_off_returns_no_offsets(context):
     cluster = new_cluster(context, 2, {"offsets.topic.num.partitions": "1"}).start()
     former = cluster.brokers[1]
-    create(cluster, "__consumer_offsets", [1, 2])
+    create(cluster, OFFSETS, [1, 2])
 
     def error():
         return call(former.port, "OffsetFetch", 8, {"groups": [{"group_id": "group", "topics": None}]})["groups"][0]["error_code"]

@@ -6,9 +6,8 @@ import pytest
 from compat.copies.nodes import new_cluster
 from harness.cluster import stalled
 from harness.raw_producer import RETRIABLE, RawProducer
-from harness.topics import STATE, create
+from harness.topics import OFFSETS, STATE, create
 
-OFFSETS = "__consumer_offsets"
 WRITES = {"records": lambda producer: producer.send(b"a"), "offsets": lambda producer: producer.commit_offset("group", 1)}
 RETRIABLE_ERROR = "|".join(rf"'error_code': {code}\b" for code in RETRIABLE)
 
