@@ -126,9 +126,7 @@ int run_start(const StartCommand& command) {
   server::NodeEvents events;
   events.on_running = [&] {
     was_running = true;
-    if (may_be_replaced)
-      control_watch.start(*node->inside().partitions,
-                          from_ms(node->options().integer("replica.fetch.wait.max.ms")));
+    if (may_be_replaced) control_watch.start(*node->inside().partitions);
     runtime->output().write(as_output(style, io::Level::kInfo, ready_banner(*node, style.json)));
     notify("READY=1");
   };

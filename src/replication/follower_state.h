@@ -26,6 +26,8 @@ struct FollowerState {
   Instant left_out_at = kNever;    // the controller has removed it from the ISR, or refused to add it
   int64_t refusals = 0;            // since the ISR last changed
 
+  bool has_fetched_after(Instant since) const { return std::max(last_fetch, last_caught_up) > since; }
+
   // At the leader's end, or was so at most `max_lag` ago. Records may come faster than a follower fetches: then it is never at
   // the end, but it has all that was there when it asked the time before.
   bool is_caught_up(Offset leader_end, Instant now, Duration max_lag) const {

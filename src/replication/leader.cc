@@ -256,9 +256,7 @@ bool Leader::is_deserted(Instant since) const {
     return in_isr(f.id) ||
            (others_may_be_eligible && !lists(term_.offline, f.id) && !lists(term_.adding, f.id));
   };
-  const auto has_fetched = [&](const FollowerState& f) {
-    return std::max(f.last_fetch, f.last_caught_up) > since;
-  };
+  const auto has_fetched = [&](const FollowerState& f) { return f.has_fetched_after(since); };
   return std::ranges::any_of(followers_, may_succeed) && std::ranges::none_of(followers_, has_fetched);
 }
 

@@ -51,6 +51,7 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionHost& host = *p_.partitions.lane(i).host();
     host.brokers = std::make_shared<ImageBrokers>(p_.images, host.lane);
+    host.fetch_wait = from_ms(p_.options.integer("replica.fetch.wait.max.ms"));
     host.max_lag = from_ms(p_.options.integer("replica.lag.time.max.ms"));
     host.propose = [this](const TopicPartition& id, IsrChange change) {
       sender_->submit(id, std::move(change));

@@ -28,13 +28,6 @@ std::set<TopicPartition> replaced_leaderships(const ClusterImage& image, BrokerI
 
 }  // namespace
 
-bool is_deserted(Partition& partition, Duration fetch_wait) {
-  partition.watches().count_idle_fetches();
-  const std::optional<Leader>& leader = partition.role().leader();
-  return leader &&
-         leader->is_deserted(partition.host().lane.clock().now() - fetch_wait - (degraded_deadline() / 2));
-}
-
 void CutOffWatch::on_heartbeat(const protocol::BrokerHeartbeatResponse& response) {
   if (response.is_fenced || !lifetime_.watch().alive()) return;
   timer_ = p_.lane.after(std::max(degraded_deadline(), p_.heartbeat_interval * 5 / 2),
@@ -42,13 +35,24 @@ void CutOffWatch::on_heartbeat(const protocol::BrokerHeartbeatResponse& response
   const auto replaced = std::make_shared<std::set<TopicPartition>>(
       replaced_leaderships(p_.images.current(p_.lane), p_.self, response));
   if (std::exchange(replaced_, replaced->size()) < replaced->size()) p_.on_replaced();
+  renew_leases();
   const bool doubts = p_.lane.clock().now() < doubted_until_;
   if (!std::exchange(has_rule_, doubts || replaced_ > 0) && !has_rule_) return;
-  apply([replaced, doubts, wait = p_.fetch_wait](Partition& partition) {
+  apply([replaced, doubts](Partition& partition) {
     return (partition.leads() && replaced->contains(partition.identity().id)) ||
-           (doubts && partition.role().is_cut_off() && is_deserted(partition, wait));
+           (doubts && partition.role().is_cut_off() && partition.role().is_deserted());
   });
   conclude();
+}
+
+void CutOffWatch::renew_leases() {
+  const Instant now = p_.lane.clock().now();
+  const Duration length = std::max(2 * p_.heartbeat_interval, degraded_deadline() / 2);
+  // After a gap, a response may be an old one, or arrive before the metadata that replaces a leader.
+  if (last_response_ && now > *last_response_ + length) renews_from_ = now + kMaxMessageDelay;
+  last_response_ = now;
+  const Instant end = now >= renews_from_ && replaced_ == 0 ? now + length : Instant::min();
+  for (size_t i = 0; i < lanes_.size(); ++i) p_.partitions.lane(i).host()->lease.set_end(end);
 }
 
 void CutOffWatch::review_without_controller() {
@@ -56,8 +60,8 @@ void CutOffWatch::review_without_controller() {
   has_rule_ = true;
   replaced_ = 0;
   doubted_until_ = now + 2 * degraded_deadline();
-  apply([wait = p_.fetch_wait, silent = p_.leaders.overdue(now)](Partition& partition) {
-    return is_deserted(partition, wait) || silent.contains(partition.role().known_leader().id);
+  apply([silent = p_.leaders.overdue(now)](Partition& partition) {
+    return partition.role().is_deserted() || silent.contains(partition.role().known_leader().id);
   });
   timer_ = p_.lane.after(kCutOffReview, lifetime_.guard([this] { review_without_controller(); }));
 }

@@ -6,6 +6,7 @@
 #pragma once
 #include <atomic>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "io/lifetime.h"
@@ -15,9 +16,6 @@
 #include "replication/partition/partitions.h"
 
 namespace moldau {
-
-// Whether it is a leader whose followers have stopped fetching. On its lane.
-bool is_deserted(Partition& partition, Duration fetch_wait);
 
 class CutOffWatch {
  public:
@@ -29,7 +27,6 @@ class CutOffWatch {
     SilentLeaders& leaders;
     BrokerId self;
     Duration heartbeat_interval;
-    Duration fetch_wait;                // replica.fetch.wait.max.ms
     std::function<void()> on_replaced;  // in more partitions than the metadata shows
   };
   explicit CutOffWatch(Parts parts) : p_(std::move(parts)), lanes_(p_.partitions.lanes()) {}
@@ -49,6 +46,7 @@ class CutOffWatch {
     bool is_busy = false;  // a stalled lane gets no more tasks
     Rule next;
   };
+  void renew_leases();
   void send_rule(size_t index);
   void review_without_controller();
   void apply(const Rule& rule);
@@ -57,6 +55,8 @@ class CutOffWatch {
   Parts p_;
   std::vector<WatchedLane> lanes_;
   Instant doubted_until_ = Instant::min();  // the controller may respond before its metadata arrives
+  std::optional<Instant> last_response_;
+  Instant renews_from_ = Instant::min();
   size_t replaced_ = 0;
   bool has_rule_ = false;  // some lane may have a replica that is cut off
   std::atomic<bool> is_cut_off_{false};

@@ -7,15 +7,11 @@
 namespace moldau {
 namespace {
 
-// Fetches from before a pause arrive just after it, and prove nothing.
-constexpr Duration kMaxFetchDelay = std::chrono::seconds(1);
-
 // A successor comes from the ISR, and has stopped fetching.
 bool whole_isr_has_fetched(const Leader& leader, Instant since) {
   const std::vector<BrokerId> isr = leader.maximal_isr();
   return std::ranges::all_of(leader.followers(), [&](const FollowerState& follower) {
-    return std::ranges::count(isr, follower.id) == 0 ||
-           std::max(follower.last_fetch, follower.last_caught_up) > since;
+    return std::ranges::count(isr, follower.id) == 0 || follower.has_fetched_after(since);
   });
 }
 
@@ -33,7 +29,7 @@ Error MissingMarkers::review(Error refusal, BatchHeader batch, PartitionLog& own
       first_refusals_.try_emplace(known->transaction_start, owner.host().lane.clock().now()).first->second;
   role.watches().count_idle_fetches();
   const std::optional<Leader>& leader = role.leader();
-  if (leader && whole_isr_has_fetched(*leader, first_refusal + kMaxFetchDelay)) return refusal;
+  if (leader && whole_isr_has_fetched(*leader, first_refusal + kMaxMessageDelay)) return refusal;
   return {
       ErrorCode::kNotLeaderOrFollower,
       fmt::format("{}: {}; another broker may lead now, and have its marker", owner.name(), refusal.message)};

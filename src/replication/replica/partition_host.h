@@ -20,6 +20,7 @@
 #include "replication/leader.h"
 #include "replication/replica/compared_clock.h"
 #include "replication/replica/delayed_removals.h"
+#include "replication/replica/leader_lease.h"
 #include "replication/replica/replication_quota.h"
 #include "replication/waits/append_queue.h"
 
@@ -79,9 +80,11 @@ struct PartitionHost {
   WallMs expiry_ms() const { return compared_clock.expiry_ms(lane.clock().now(), lane.clock().wall_ms()); }
   WallMs stamp_ms() const { return compared_clock.stamp_ms(lane.clock().now(), lane.clock().wall_ms()); }
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
-  Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
-  bool shutting_down = false;                   // leaders take their partitions to slack 0
-  bool claim_accepted = true;                   // the controller counts the broker's last stop as clean
+  LeaderLease lease{};
+  Duration fetch_wait = std::chrono::milliseconds(500);  // replica.fetch.wait.max.ms
+  Duration max_lag = std::chrono::seconds(30);           // replica.lag.time.max.ms
+  bool shutting_down = false;                            // leaders take their partitions to slack 0
+  bool claim_accepted = true;  // the controller counts the broker's last stop as clean
   uint64_t isr_shrinks = 0, isr_expansions = 0;
   uint64_t forced_truncations = 0;  // Truncation::kForced
   // `replica` has records that the leader of that epoch must not lack.

@@ -37,6 +37,8 @@ ErrorCode PartitionReader::check_reader(const ports::FetchRequest& request,
   // Committed records stay right, but later ones may be elsewhere.
   if (role_.is_cut_off() && !request.replica && part.offset >= readable_end(request))
     return ErrorCode::kNotLeaderOrFollower;
+  if (!request.replica && part.offset > log().log_end() && role_.may_be_replaced())
+    return ErrorCode::kNotLeaderOrFollower;
   if (!request.replica || role_.leader()->knows(request.replica->id)) return ErrorCode::kNone;
   // It may have been added by metadata that hasn't come here yet: with its epoch it can't be told to look elsewhere.
   return part.current_leader_epoch == kNoLeaderEpoch ? ErrorCode::kNotLeaderOrFollower

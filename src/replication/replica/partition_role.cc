@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "metadata/degraded_deadline.h"
 #include "replication/follower.h"
 #include "replication/replica/mirror_rules.h"
 
@@ -89,6 +90,25 @@ void PartitionRole::set_cut_off(bool cut_off) {
   abandon_waits();
   watches_.wake_consumers();
   watches_.tell_listeners();
+}
+
+Duration PartitionRole::max_silence() const {
+  return host_.fetch_wait + (degraded_deadline() / 2);
+}
+
+bool PartitionRole::is_deserted_since(Instant since) {
+  watches_.count_idle_fetches();
+  return leader_ && leader_->is_deserted(since);
+}
+
+bool PartitionRole::is_deserted() {
+  return is_deserted_since(host_.lane.clock().now() - max_silence());
+}
+
+bool PartitionRole::may_be_replaced() {
+  if (is_cut_off_) return true;
+  const std::optional<Instant> since = host_.lease.needs_fetch_after(host_.lane.clock().now(), max_silence());
+  return since && is_deserted_since(*since);
 }
 
 ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {

@@ -32,6 +32,10 @@ class PartitionRole {
   // The role may be outdated, so clients are sent away. Followers may still fetch. A new leader epoch ends it.
   bool is_cut_off() const { return is_cut_off_; }
   void set_cut_off(bool cut_off);
+  // Whether it is a leader whose followers have stopped fetching.
+  bool is_deserted();
+  // Neither the controller nor a follower has lately confirmed this leader, so its state may be outdated.
+  bool may_be_replaced();
 
   // ---- only for Partition, which changes its other parts in the same step
   bool leads_in(LeaderEpoch epoch) const { return leader_ && epoch == epoch_; }
@@ -66,6 +70,8 @@ class PartitionRole {
   void reset_high_watermark(Offset known);  // to the nearest offset within the log; notifies no watch
 
  private:
+  Duration max_silence() const;  // of a follower
+  bool is_deserted_since(Instant since);
   void review_without_input();
   Log& log() const { return owner_.log(); }
   void grown();

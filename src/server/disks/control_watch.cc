@@ -4,13 +4,11 @@
 
 #include "io/stall_watch.h"
 #include "metadata/degraded_deadline.h"
-#include "replication/driver/cut_off_watch.h"
 
 namespace moldau::server {
 
-void ControlWatch::start(Partitions& partitions, Duration fetch_wait) {
+void ControlWatch::start(Partitions& partitions) {
   partitions_ = &partitions;
-  fetch_wait_ = fetch_wait;
   runtime_.admin_lane().post([this] { tick(); });
 }
 
@@ -46,7 +44,7 @@ void ControlWatch::ask_data_lanes() {
     PartitionLane& lane = partitions_->lane(i);
     lane.lane().post([this, &lane] {
       lane.for_each([this](const std::shared_ptr<Partition>& partition) {
-        if (is_deserted(*partition, fetch_wait_)) is_deserted_ = true;
+        if (partition->role().is_deserted()) is_deserted_ = true;
       });
       --asked_lanes_;
     });

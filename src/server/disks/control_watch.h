@@ -13,7 +13,7 @@ class ControlWatch {
  public:
   explicit ControlWatch(io::Runtime& runtime) : runtime_(runtime) {}
   // On any lane. It needs a separate admin lane.
-  void start(Partitions& partitions, Duration fetch_wait);
+  void start(Partitions& partitions);
 
  private:
   void tick();
@@ -24,7 +24,6 @@ class ControlWatch {
   std::atomic<int> unanswered_ticks_{0};  // not the time, so that a pause of the whole process does not count
   std::atomic<int> stalled_ticks_{0};     // of some data lane, while the control lane still ran
   Partitions* partitions_ = nullptr;
-  Duration fetch_wait_{};
   std::atomic<size_t> asked_lanes_{0};
   std::atomic<bool> is_deserted_{false};
   bool has_hung_up_ = false;
