@@ -1,27 +1,34 @@
 #include "coordinator/runtime/commit_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace moldau {
 
-void CommitQueue::add(Offset end, Callback callback) {
-  entries_.push_back({end, lane_.clock().now() + timeout_, std::move(callback)});
+void CommitQueue::add(Offset end, bool needs_lease, Callback callback) {
+  entries_.push_back({end, needs_lease, lane_.clock().now() + timeout_, std::move(callback)});
 }
 
 void CommitQueue::release() {
   if (std::exchange(releasing_, true)) return;
   const auto keep = shared_from_this();
+  bool lacks_lease = false;
   while (!entries_.empty()) {
     // The partition stops leading before close() is called. A follower's high watermark covers another leader's records.
     const bool committed = partition_->leads() && entries_.front().end <= partition_->high_watermark();
-    if (!committed && entries_.front().deadline > lane_.clock().now()) break;
+    lacks_lease = committed && entries_.front().needs_lease && partition_->role().may_be_replaced();
+    const bool succeeds = committed && !lacks_lease;
+    if (!succeeds && entries_.front().deadline > lane_.clock().now()) break;
     Callback callback = std::move(entries_.front().callback);
     entries_.pop_front();
-    callback(committed ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable);
+    callback(succeeds ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable);
   }
   releasing_ = false;
   if (entries_.empty()) return timer_.cancel();
-  timer_ = lane_.at(entries_.front().deadline, [this] { release(); });
+  // The fetches of idle followers do not reach the partition, so nothing announces a new lease.
+  constexpr Duration kLeasePoll = std::chrono::milliseconds(50);
+  const Instant poll = lacks_lease ? lane_.clock().now() + kLeasePoll : Instant::max();
+  timer_ = lane_.at(std::min(entries_.front().deadline, poll), [this] { release(); });
 }
 
 void CommitQueue::close() {

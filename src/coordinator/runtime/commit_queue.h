@@ -1,4 +1,8 @@
 // CommitQueue: the callbacks of one shard that wait for the high watermark, in the order of their operations.
+//
+// Invariants
+//   NoStateOfReplacedLeader  a callback that needs the lease does not succeed while the leader may have been replaced
+//
 // Owner: the partition's lane.
 #pragma once
 #include <deque>
@@ -17,7 +21,7 @@ class CommitQueue final : public GrowthListener, public std::enable_shared_from_
       : lane_(lane), partition_(std::move(partition)), timeout_(timeout) {}
 
   // `end` is at least that of the previous call. Call release() afterwards.
-  void add(Offset end, Callback callback);
+  void add(Offset end, bool needs_lease, Callback callback);
   // Runs the callbacks that are committed or have timed out. A callback may add more.
   void release();
   // Fails all callbacks with NOT_COORDINATOR.
@@ -28,6 +32,7 @@ class CommitQueue final : public GrowthListener, public std::enable_shared_from_
  private:
   struct Entry {
     Offset end;
+    bool needs_lease;
     Instant deadline;
     Callback callback;
   };

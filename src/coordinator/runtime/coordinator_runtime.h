@@ -57,8 +57,9 @@ class CoordinatorRuntime : public ShardTable {
   void start(io::Lane& from, ShardPlace place, Begin begin, ShardReply<Value> done) {
     with_host<Value>(
         from, place,
-        [begin = std::move(begin)](ShardHost& host, ShardReply<Value> reply) mutable {
+        [place, begin = std::move(begin)](ShardHost& host, ShardReply<Value> reply) mutable {
           host.operate([&](Shard& shard, ShardOperation& operation) {
+            if (place.may_be_outdated) host.waive_lease();
             begin(static_cast<S&>(shard), operation, std::move(reply));
           });
         },

@@ -29,8 +29,6 @@ using ShardScheduler = std::function<void(std::move_only_function<void(ShardOper
 class ShardOperation {
  public:
   virtual Moment now() const = 0;
-  // Another broker may run this shard by now, so members should look for their coordinator.
-  virtual bool is_cut_off() const { return false; }
   // Appends to the partition's log, and returns the log's error. If a write that is not atomic fails, its earlier batches stay.
   virtual ErrorCode append(const ShardWrite& write) = 0;
   // Calls `done` after this operation, once everything appended so far is committed. Errors: COORDINATOR_NOT_AVAILABLE after the

@@ -46,6 +46,10 @@ ErrorCode ShardHost::availability() const {
   return load_ ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNotCoordinator;
 }
 
+bool ShardHost::is_cut_off() const {
+  return partition_->role().is_cut_off();
+}
+
 // ---- life cycle
 
 void ShardHost::load(std::unique_ptr<Shard> shard, ImageChange newest) {
@@ -111,10 +115,6 @@ Moment ShardHost::now() const {
   return {at, stamp, stamp - clock.expiry_ms(at, own)};
 }
 
-bool ShardHost::is_cut_off() const {
-  return partition_->role().is_cut_off();
-}
-
 ErrorCode ShardHost::append(const ShardWrite& write) {
   const auto max_bytes = static_cast<size_t>(partition_->options().rules.max_message_bytes);
   for (std::span rest(write.records); !rest.empty();) {
@@ -154,6 +154,7 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, co
     return end.error().code;
   }
   appended_end_ = *end;
+  waive_lease();
   if (!write.replay) return ErrorCode::kNone;
   Offset offset = *end - std::ssize(records);
   for (const CoordinatorRecord& record : records) {
@@ -167,7 +168,7 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, co
 
 void ShardHost::when_committed(std::move_only_function<void(ErrorCode)> done) {
   ASSERT(operating_, "a ShardOperation is valid during its operation only");
-  commits_->add(appended_end_, std::move(done));
+  commits_->add(appended_end_, needs_lease_, std::move(done));
 }
 
 void ShardHost::when_durable(std::move_only_function<void(ErrorCode)> done) {
@@ -234,6 +235,7 @@ void ShardHost::end_transaction(const TransactionMarker& marker,
                                                      kNoVerificationGuard, marker.transaction_version);
   if (!end) return done(storing_error(end.error().code));
   appended_end_ = *end;
+  waive_lease();
   operate([&](Shard& shard, ShardOperation& operation) {
     shard.replay_end_transaction(marker.producer.id,
                                  marker.commit || is_planted(PlantedBug::kAbortKeepsOffsets));

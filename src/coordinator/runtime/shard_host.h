@@ -49,6 +49,8 @@ class ShardHost final : private ShardOperation {
 
   // NONE if the shard is active, otherwise COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR.
   ErrorCode availability() const;
+  // Another broker may run this shard by now, so clients should look for their coordinator.
+  bool is_cut_off() const;
 
   // Runs `operation(Shard&, ShardOperation&)` on the active shard.
   template <class Operation>
@@ -57,8 +59,12 @@ class ShardHost final : private ShardOperation {
     operating_ = true;
     operation(*shard_, static_cast<ShardOperation&>(*this));
     operating_ = false;
+    needs_lease_ = true;
     after_operation();
   }
+
+  // For the running operation: it may respond although this broker may have been replaced.
+  void waive_lease() { needs_lease_ = false; }
 
   // Like operate(), but the operation's records belong to the writer's transaction (KIP-447). It waits until the transaction's
   // coordinator has confirmed the partition. If that fails, or the shard is unloaded meanwhile, `operation` gets the error.
@@ -78,7 +84,6 @@ class ShardHost final : private ShardOperation {
   };
 
   Moment now() const override;
-  bool is_cut_off() const override;
   ErrorCode append(const ShardWrite& write) override;
   void when_committed(std::move_only_function<void(ErrorCode)> done) override;
   void when_durable(std::move_only_function<void(ErrorCode)> done) override;
@@ -100,6 +105,7 @@ class ShardHost final : private ShardOperation {
   std::shared_ptr<CommitQueue> commits_;
   Offset appended_end_{0};
   bool operating_ = false;
+  bool needs_lease_ = true;  // the running operation; after a write, the commit proves the leadership
   std::optional<Transaction> transaction_;  // of the running operation
   io::Timer deadline_timer_;
   std::optional<Instant> timer_set_for_;

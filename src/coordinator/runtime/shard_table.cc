@@ -51,7 +51,8 @@ std::vector<ShardPlace> ShardTable::led_places(const io::Lane& from) const {
   const Placement& own = placement(from);
   std::vector<ShardPlace> places;
   places.reserve(own.led.size());
-  for (const auto& [partition, epoch] : own.led) places.push_back(place(own, partition));
+  for (const auto& [partition, epoch] : own.led)
+    places.emplace_back(place(own, partition)).may_be_outdated = true;
   return places;
 }
 
@@ -61,6 +62,7 @@ Result<std::shared_ptr<ShardHost>> ShardTable::active_host(const ShardPlace& pla
   const auto at = slots.find(place.partition);
   if (at == slots.end() || !at->second.host) return fail(ErrorCode::kNotCoordinator);
   if (const ErrorCode error = at->second.host->availability(); error != ErrorCode::kNone) return fail(error);
+  if (!place.may_be_outdated && at->second.host->is_cut_off()) return fail(ErrorCode::kNotCoordinator);
   return at->second.host;
 }
 

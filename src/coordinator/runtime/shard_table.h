@@ -19,6 +19,8 @@ class Partitions;
 struct ShardPlace {
   io::Lane* lane = nullptr;
   PartitionId partition;  // -1 if the topic does not exist
+  // A replaced shard may respond. For listings: a successor adds what is missing, and there may be none.
+  bool may_be_outdated = false;
 };
 
 class ShardTable {

@@ -2,6 +2,7 @@
 import pytest
 
 from compat.copies.nodes import new_cluster
+from harness import bodies_groups as groups
 from harness.client import Connection, call
 from harness.cluster import stalled
 from harness.raw_producer import RETRIABLE, RawProducer
@@ -50,7 +51,7 @@ def test_a_replaced_coordinator_does_not_take_a_commit_without_an_epoch_bump_for
         assert connection.receive()["error_code"] in RETRIABLE
 
 
-def test_a_group_coordinator_that_is_cut_off_returns_no_offsets(context):
+def test_a_group_coordinator_that_is_cut_off_lists_its_groups_but_returns_no_offsets(context):
     cluster = new_cluster(context, 2, {"offsets.topic.num.partitions": "1"}).start()
     former = cluster.brokers[1]
     create(cluster, OFFSETS, [1, 2])
@@ -58,5 +59,8 @@ def test_a_group_coordinator_that_is_cut_off_returns_no_offsets(context):
     def error():
         return call(former.port, "OffsetFetch", 8, {"groups": [{"group_id": "group", "topics": None}]})["groups"][0]["error_code"]
     wait_until(lambda: error() == 0, 30, "a loaded coordinator")
+    create(cluster, "t", [1])
+    former.call("OffsetCommit", 8, groups.commit("group", "t", [(0, 0)]))
     with stalled(cluster.controller), stalled(cluster.brokers[2]):
         wait_until(lambda: error() == NOT_COORDINATOR, 30, "that clients are sent away")
+        assert [group["group_id"] for group in former.call("ListGroups", 4, {})["groups"]] == ["group"]  # no other broker would

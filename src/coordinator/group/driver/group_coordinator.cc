@@ -139,7 +139,6 @@ void GroupCoordinator::park(std::string_view group, Command command, Plan plan) 
       from, shards_.place_of(from, group),
       [caller = std::move(command.context), request = std::move(command.request), plan](
           HostedGroups& groups, ShardOperation& operation, HostedGroups::Callback reply) {
-        if (operation.is_cut_off()) return reply(fail(ErrorCode::kNotCoordinator));
         (void)groups.perform(operation, plan(groups, client_of(caller), std::move(reply), operation.now()));
       },
       std::move(command.answer));
@@ -168,7 +167,6 @@ void GroupCoordinator::operate(std::string_view group, Command command, Plan pla
       [caller = std::move(command.context), request = std::move(command.request),
        transactional = command.writer.has_value(),
        plan](HostedGroups& groups, ShardOperation& operation) -> Result<ports::KeptAny> {
-    if (operation.is_cut_off()) return fail(ErrorCode::kNotCoordinator);
     return perform_outcome(groups, operation,
                            plan(groups, client_of(caller, transactional), operation.now()));
   };
@@ -235,7 +233,6 @@ void GroupCoordinator::each_group(const std::vector<std::string_view>& groups, C
       from, groups,
       [plan = std::move(plan)](HostedGroups& hosted, ShardOperation& operation,
                                std::span<const size_t> indexes) -> Result<Planned> {
-        if (operation.is_cut_off()) return fail(ErrorCode::kNotCoordinator);
         Planned out;
         out.response.reserve(indexes.size());
         for (const size_t i : indexes) out.response.push_back(plan(hosted, i, out.arena, out.effects));

@@ -160,7 +160,6 @@ void TransactionCoordinator::submit(io::Lane& from, HostedTransactions::Request 
       from, place,
       [request = std::move(request)](HostedTransactions& shard, ShardOperation& operation,
                                      ShardReply<TransactionResult> reply) mutable {
-        if (operation.is_cut_off()) return reply(fail(ErrorCode::kNotCoordinator));
         request.reply = std::move(reply);
         shard.submit(operation, std::move(request));
       },
