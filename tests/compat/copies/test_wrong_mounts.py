@@ -131,8 +131,12 @@ def test_a_half_copied_move_is_not_eligible_after_a_stop_during_its_load(context
     for root in (disk, future.parent):  # as SIGTERM would have left them
         (root / ".kafka_cleanshutdown").write_text(json.dumps({"version": 0, "brokerEpoch": image_of(cluster).brokers[1]["epoch"]}))
     mover.start()
-    described = mover.call("DescribeTopicPartitions", 0, {"topics": [{"name": "orders"}]})["topics"][0]["partitions"][0]
-    assert (described["leader_id"], described["eligible_leader_replicas"]) == (-1, [2])
+
+    def eligible_replicas():
+        described = mover.call("DescribeTopicPartitions", 0, {"topics": [{"name": "orders"}]})["topics"][0]["partitions"][0]
+        assert described["leader_id"] == -1
+        return described["eligible_leader_replicas"]
+    wait_until(lambda: eligible_replicas() == [2], PATIENCE_S, "that the half copy is no longer eligible")
     complete.start()
     expect_served(cluster, "orders", acknowledged)
 
