@@ -33,7 +33,11 @@ def move_slowly(broker, disk, record):
     alter_configs(broker.port, "1", {"replica.alter.log.dirs.io.max.bytes.per.second": "2000"}, BROKER)
     target = next(path for path in broker.folder.glob("disk-?") if path != disk)
     broker.call("AlterReplicaLogDirs", 2, {"dirs": [{"path": str(target), "topics": [{"name": "orders", "partitions": [0]}]}]})
-    return wait_until(lambda: [path for path in target.glob("*-future/*.log") if record.value in path.read_bytes()], PATIENCE_S, "a part")[0].parent
+
+    def future_with_the_record():
+        with contextlib.suppress(FileNotFoundError):  # the copy begins by deleting the future log's empty segment
+            return next((path.parent for path in target.glob("*-future/*.log") if record.value in path.read_bytes()), None)
+    return wait_until(future_with_the_record, PATIENCE_S, "a part")
 
 
 def image_of(cluster):
