@@ -312,9 +312,10 @@ void BrokerSide::build_lifecycle() {
   lifecycle.heartbeat_interval = from_ms(options_.integer("broker.heartbeat.interval.ms"));
   lifecycle.session_timeout = from_ms(options_.integer("broker.session.timeout.ms"));
   lifecycle.registration_timeout = from_ms(options_.integer("initial.broker.registration.timeout.ms"));
-  cut_off_ = std::make_unique<CutOffWatch>(CutOffWatch::Parts{
-      home_, runtime_.logger(), *partitions_, parts_.follower.images(), replication_->silent_leaders(),
-      options_.node_id, lifecycle.heartbeat_interval, [this] { parts_.disks.stalls().on_leaders_moved(); }});
+  cut_off_ = std::make_unique<CutOffWatch>(
+      CutOffWatch::Parts{home_, runtime_.logger(), *partitions_, parts_.follower.images(),
+                         replication_->silent_leaders(), options_.node_id, lifecycle.heartbeat_interval,
+                         lifecycle.session_timeout, [this] { parts_.disks.stalls().on_leaders_moved(); }});
   if (!options_.boolean("broker.degradation.detection.enable")) cut_off_->stop();
   lifecycle_ = std::make_unique<BrokerLifecycleDriver>(runtime_, parts_.controller, parts_.follower,
                                                        std::move(lifecycle),

@@ -68,7 +68,10 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
 void ReplicationSide::start() {
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionLane& lane = p_.partitions.lane(i);
-    lane.lane().run([&lane] { lane.start_watching_followers(); });
+    lane.lane().run([&lane] {
+      lane.start_watching_followers();
+      lane.start_noting_awake();
+    });
   }
 }
 

@@ -46,12 +46,8 @@ void CutOffWatch::on_heartbeat(const protocol::BrokerHeartbeatResponse& response
 }
 
 void CutOffWatch::renew_leases() {
-  const Instant now = p_.lane.clock().now();
-  const Duration length = std::max(2 * p_.heartbeat_interval, degraded_deadline() / 2);
-  // After a gap, a response may be an old one, or arrive before the metadata that replaces a leader.
-  if (last_response_ && now > *last_response_ + length) renews_from_ = now + kMaxMessageDelay;
-  last_response_ = now;
-  const Instant end = now >= renews_from_ && replaced_ == 0 ? now + length : Instant::min();
+  const Instant renewed = lease_.on_response(p_.lane.clock().now());
+  const Instant end = replaced_ == 0 ? renewed : Instant::min();
   for (size_t i = 0; i < lanes_.size(); ++i) p_.partitions.lane(i).host()->lease.set_end(end);
 }
 

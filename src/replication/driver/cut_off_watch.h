@@ -6,7 +6,6 @@
 #pragma once
 #include <atomic>
 #include <functional>
-#include <optional>
 #include <vector>
 
 #include "io/lifetime.h"
@@ -27,6 +26,7 @@ class CutOffWatch {
     SilentLeaders& leaders;
     BrokerId self;
     Duration heartbeat_interval;
+    Duration session_timeout;
     std::function<void()> on_replaced;  // in more partitions than the metadata shows
   };
   explicit CutOffWatch(Parts parts) : p_(std::move(parts)), lanes_(p_.partitions.lanes()) {}
@@ -55,8 +55,7 @@ class CutOffWatch {
   Parts p_;
   std::vector<WatchedLane> lanes_;
   Instant doubted_until_ = Instant::min();  // the controller may respond before its metadata arrives
-  std::optional<Instant> last_response_;
-  Instant renews_from_ = Instant::min();
+  HeartbeatLease lease_{p_.heartbeat_interval, p_.session_timeout};
   size_t replaced_ = 0;
   bool has_rule_ = false;  // some lane may have a replica that is cut off
   std::atomic<bool> is_cut_off_{false};

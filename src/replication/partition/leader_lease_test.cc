@@ -27,5 +27,29 @@ TEST(LeaderLease, IgnoresTheFetchesThatArriveJustAfterAPause) {
   EXPECT_EQ(lease.needs_fetch_after(second(122), kMaxSilence), second(120) + kMaxMessageDelay);
 }
 
+TEST(LeaderLease, DoesNotTakeAnIdleLaneForAPausedOne) {
+  LeaderLease lease;
+  lease.set_end(second(104));
+  for (Instant now = second(100); now < second(120); now += LeaderLease::awake_interval())
+    lease.note_awake(now);
+  EXPECT_EQ(lease.needs_fetch_after(second(120), kMaxSilence), second(120) - kMaxSilence);
+}
+
+TEST(HeartbeatLease, IgnoresTheResponsesThatArriveJustAfterAGap) {
+  HeartbeatLease lease(std::chrono::seconds(2), std::chrono::seconds(9));
+  EXPECT_EQ(lease.on_response(second(100)), second(104));
+  EXPECT_EQ(lease.on_response(second(120)), Instant::min());
+  EXPECT_EQ(lease.on_response(second(120)), Instant::min());
+  EXPECT_EQ(lease.on_response(second(122)), second(126));
+}
+
+TEST(HeartbeatLease, EndsBeforeTheBrokerCanBeReplaced) {
+  HeartbeatLease short_session(std::chrono::seconds(1), std::chrono::seconds(2));
+  EXPECT_EQ(short_session.on_response(second(100)), second(101));
+  HeartbeatLease long_interval(std::chrono::seconds(10), std::chrono::seconds(60));
+  EXPECT_EQ(long_interval.on_response(second(100)), second(104));
+  EXPECT_EQ(long_interval.on_response(second(110)), second(114));
+}
+
 }  // namespace
 }  // namespace moldau

@@ -59,6 +59,11 @@ void PartitionLane::start_watching_followers() {
   });
 }
 
+void PartitionLane::start_noting_awake() {
+  host_->lease.note_awake(lane().clock().now());
+  awake_timer_ = lane().after(LeaderLease::awake_interval(), [this] { start_noting_awake(); });
+}
+
 void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
                           const std::shared_ptr<FetchWatch>& watch, ports::FetchDone done) {
   ASSERT(lane().inside());

@@ -42,9 +42,12 @@ class PartitionLane {
   void start_upkeep(Duration interval);
   // And from here on looks every half of replica.lag.time.max.ms whether followers lag.
   void start_watching_followers();
+  // And from here on shows the lease of its leaders that it is not paused.
+  void start_noting_awake();
   void stop_upkeep() {
     upkeep_.cancel();
     lag_timer_.cancel();
+    awake_timer_.cancel();
   }
 
   // `parts` are indexes into request.parts.
@@ -60,6 +63,7 @@ class PartitionLane {
   std::set<TopicPartition> offline_;
   io::Timer upkeep_;
   io::Timer lag_timer_;
+  io::Timer awake_timer_;
 };
 
 }  // namespace moldau

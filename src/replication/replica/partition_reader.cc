@@ -241,7 +241,9 @@ std::optional<ports::OffsetAnswer> PartitionReader::find_offset(const ports::Off
                      : query.read_committed ? log().last_stable_offset(committed)
                                             : committed;
   // A new leader may not know yet how much was committed: what it would tell could be less than was told before (KIP-207).
-  const bool unsure = !query.from_replica && role_.leader()->epoch_start() > committed;
+  // So could the end that a replaced leader knows.
+  const bool unsure =
+      !query.from_replica && (role_.leader()->epoch_start() > committed || role_.may_be_replaced());
   const auto at = [&](Offset offset) {
     answer.offset = offset;
     answer.epoch = log().leader_epochs().epoch_for_offset(offset).value_or(kNoLeaderEpoch);

@@ -11,7 +11,7 @@ from harness.raw_producer import RETRIABLE
 from harness.topics import OFFSETS, append, create
 from harness.waiting import wait_until
 
-OFFSET_OUT_OF_RANGE = 1
+OFFSET_OUT_OF_RANGE, OFFSET_NOT_AVAILABLE = 1, 78
 
 
 def started_cluster(context):
@@ -45,7 +45,7 @@ def test_a_broker_that_was_replaced_in_a_pause_returns_nothing_from_its_former_s
     commit(former, 0)
     join_as_static_member(former)
     with contextlib.ExitStack() as stack:
-        offsets, member, records = connections = [stack.enter_context(Connection(former.port)) for _ in range(3)]
+        offsets, member, records, end = connections = [stack.enter_context(Connection(former.port)) for _ in range(4)]
         for connection in connections:
             connection.call("ApiVersions", 0, {})
         stack.enter_context(stalled(former))
@@ -56,10 +56,12 @@ def test_a_broker_that_was_replaced_in_a_pause_returns_nothing_from_its_former_s
         offsets.send("OffsetFetch", 8, groups.fetch(8, "reader", None))
         member.send("Heartbeat", 4, join_as_static_member(successor))
         records.send("Fetch", 11, bodies.fetch("t", 1))
+        end.send("ListOffsets", 7, bodies.list_offsets("t", -1))
         stack.enter_context(stalled(cluster.controller))  # so that it cannot notify the broker
         former.process.signal(signal.SIGCONT)
-        errors = [offsets.receive()["groups"][0]["error_code"], member.receive()["error_code"], fetch_error(records.receive())]
-    assert set(errors) <= set(RETRIABLE), errors
+        errors = [offsets.receive()["groups"][0]["error_code"], member.receive()["error_code"], fetch_error(records.receive()),
+                  end.receive()["topics"][0]["partitions"][0]["error_code"]]
+    assert set(errors) <= {*RETRIABLE, OFFSET_NOT_AVAILABLE}, errors
 
 
 def test_one_follower_confirms_a_leader_without_a_controller(context):
@@ -70,8 +72,12 @@ def test_one_follower_confirms_a_leader_without_a_controller(context):
 
     def error_beyond_the_end(topic):
         return fetch_error(leader.call("Fetch", 11, bodies.fetch(topic, 1)))
+
+    def error_after_an_idle_time():
+        leader.call("Fetch", 11, bodies.fetch("t", 0, wait_ms=3500))
+        return error_beyond_the_end("t")
     with stalled(cluster.controller), stalled(cluster.brokers[3]):
         wait_until(lambda: error_beyond_the_end("deserted") in RETRIABLE, 30, "the end of the lease")
-        wait_until(lambda: error_beyond_the_end("t") == OFFSET_OUT_OF_RANGE, 30, "a confirmed leader")
+        wait_until(lambda: error_after_an_idle_time() == OFFSET_OUT_OF_RANGE, 30, "a confirmed leader")
         group = leader.call("OffsetFetch", 8, groups.fetch(8, "reader", None))["groups"][0]
         assert group["topics"][0]["partitions"][0]["committed_offset"] == 7, group
