@@ -59,9 +59,10 @@ def test_a_broker_that_was_replaced_in_a_pause_returns_nothing_from_its_former_s
         end.send("ListOffsets", 7, bodies.list_offsets("t", -1))
         stack.enter_context(stalled(cluster.controller))  # so that it cannot notify the broker
         former.process.signal(signal.SIGCONT)
-        errors = [offsets.receive()["groups"][0]["error_code"], member.receive()["error_code"], fetch_error(records.receive()),
-                  end.receive()["topics"][0]["partitions"][0]["error_code"]]
-    assert set(errors) <= {*RETRIABLE, OFFSET_NOT_AVAILABLE}, errors
+        errors = [offsets.receive()["groups"][0]["error_code"], member.receive()["error_code"], fetch_error(records.receive())]
+        latest = end.receive()["topics"][0]["partitions"][0]
+    assert set(errors) <= set(RETRIABLE), errors
+    assert latest["error_code"] in {*RETRIABLE, OFFSET_NOT_AVAILABLE}, latest
 
 
 def test_one_follower_confirms_a_leader_without_a_controller(context):
