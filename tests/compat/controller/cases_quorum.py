@@ -20,9 +20,7 @@ def metadata_files(node, pattern):
 def leaders_in_turn(context, kinds):
     quorum = Quorum(context, kinds)
     leader = quorum.start().active()
-    seen = set()
     for turn in range(5):
-        seen.add(quorum.nodes[leader].kind)
         for _ in range(20):
             quorum.change(leader)
         quorum.has_all(leader)
@@ -36,34 +34,25 @@ def leaders_in_turn(context, kinds):
         quorum.has_all(leader)
         quorum.nodes[former].launch()
         quorum.caught_up(former, leader)
-    seen.add(quorum.nodes[leader].kind)
-    if seen != set(kinds):
-        leader = hand_over(quorum, leader)
-        seen.add(quorum.nodes[leader].kind)
-    assert seen == set(kinds), f"only {seen} have led"
+    hand_over(quorum, leader)
     return quorum
 
 
 def hand_over(quorum, leader):
-    """To a node of the other kind: the third is away, and who leads restarts until the other one does. (Both may be elected.)"""
+    """To a node of the other kind, so that both kinds have led. It must win, because the only other voter that runs lacks a record."""
     other = next(n for n, node in quorum.nodes.items() if node.kind != quorum.nodes[leader].kind)
     third = next(n for n in quorum.nodes if n not in (leader, other))
     quorum.caught_up(other, leader)
     quorum.nodes[third].kill9()
-    for _ in range(10):
-        quorum.nodes[leader].kill9()
-        quorum.nodes[leader].launch()
-        heir = wait_until(lambda: next((n for n in (other, leader) if quorum.leader_of(quorum.nodes[n]) == n), None), PATIENCE_S,
-                          f"node {other} or {leader} to lead")
-        quorum.change(heir)
-        if heir == other:
-            break
-        quorum.caught_up(other, leader)
-    assert heir == other, f"node {leader} has led ten times in a row, {other} never"
-    quorum.has_all(heir)
+    quorum.change(leader)
+    quorum.nodes[leader].kill9()
     quorum.nodes[third].launch()
-    quorum.caught_up(third, heir)
-    return heir
+    assert quorum.active(but=leader) == other
+    quorum.has_all(other)
+    quorum.change(other)
+    quorum.nodes[leader].launch()
+    for follower in (leader, third):
+        quorum.caught_up(follower, other)
 
 
 def snapshots_travel(quorum):
