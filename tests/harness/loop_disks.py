@@ -52,6 +52,8 @@ class LoopDisk:
     @contextlib.contextmanager
     def _unmounted(self):
         run(["umount", self.folder], check=True)
+        self.folder.rmdir()  # also ends the mount's copies in the mount namespaces of parallel cases
+        self.folder.mkdir()
         yield
         self._mount()
 

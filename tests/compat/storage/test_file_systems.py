@@ -13,6 +13,7 @@ from harness.cluster import Cluster, kill_together
 from harness.commands import moldau, moldau_json, receive
 from harness.coordinators import coordinator
 from harness.loop_disks import FILE_SYSTEMS, LoopDisk
+from harness.processes import Process
 from harness.raw_producer import RawProducer
 from harness.share_consumer import ShareConsumer
 from harness.topics import alter_configs, append, create, create_on, delete_on, topic_metadata
@@ -56,6 +57,21 @@ def commit(node, offset):
 
 def expect_committed(node, values):
     wait_until(lambda: receive(node, "t", "-X", "isolation.level=read_committed", form="%s\\n") == values, 30, f"the records {values}")
+
+
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_a_flipped_bit_shows_although_a_parallel_case_has_copied_the_mount(context, kind):
+    disk = context.close_at_end(LoopDisk(context.new_broker(), kind))
+    file, content = disk.folder / "file", bytes(10_000) + b"<content>"
+    file.write_bytes(content)
+    namespace = Process(["unshare", "--mount", "sh", "-c", "echo copied; exec sleep infinity"], context.folder / "namespace.log")
+    try:
+        namespace.wait_for_line("copied", 30)
+        disk.flip_bit_of(b"<content>")
+        assert file.read_bytes() == content.replace(b"<", b"=")
+        disk.cut_power()  # XFS refuses the copy while the original is mounted
+    finally:
+        namespace.kill9()
 
 
 @on_each_file_system
