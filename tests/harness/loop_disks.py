@@ -48,10 +48,12 @@ class LoopDisk:
 
     def _mount(self):
         run(["mount", "-o", "loop", self._image, self.folder], check=True)
+        self._is_mounted = True
 
     @contextlib.contextmanager
     def _unmounted(self):
         run(["umount", self.folder], check=True)
+        self._is_mounted = False
         self.folder.rmdir()  # also ends the mount's copies in the mount namespaces of parallel cases
         self.folder.mkdir()
         yield
@@ -113,5 +115,6 @@ class LoopDisk:
                 at = image.find(content, at)
 
     def close(self):
-        run(["umount", "--lazy", self.folder], check=True)
+        if self._is_mounted:
+            run(["umount", "--lazy", self.folder], check=True)
         shutil.rmtree(self._home)
