@@ -34,6 +34,7 @@ THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_resta
                           "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one",
                           "a_new_replica_takes_epochs_and_producers_from_the_bucket", "a_new_leader_continues_the_uploads",
                           "a_follower_commits_to_its_journal_before_it_acknowledges", "records_and_offsets_survive_kills_on_16_lanes")
+SLOW_ADDRESS_SANITIZER_CASES = ("large_requests_about_groups", "large_requests_of_administrators")
 CONSOLE_API_CASES = [f"tests/compat/console/cases_console_{name}.py"
                      for name in ("access", "brokers", "driver", "gate", "groups", "records", "reports", "topics")]
 
@@ -126,6 +127,10 @@ def pytest(name: str, markers: str, workers: int, *arguments: str, environment: 
                        "-n", str(workers), "--maxschedchunk=1", *arguments], environment or {})
 
 
+def exactly(cases: Sequence[str]) -> list[str]:
+    return ["--exactly", *(f"--case={name}" for name in cases)]
+
+
 def check() -> Part:
     return Part("check", [sys.executable, str(ROOT / "tools" / "lint.py")])
 
@@ -163,8 +168,9 @@ def run_sanitized(run: Run, slow: bool) -> None:
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
     run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
     run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
+              pytest("asan slow wire cases", "", CORES, "tests/wire", "--sanitized", *exactly(SLOW_ADDRESS_SANITIZER_CASES), environment=asan),
               pytest("asan console cases", "not alone and not full", SLOW_WORKERS, *CONSOLE_API_CASES, "--sanitized", environment=asan),
-              pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
+              pytest("tsan cluster", "", 0, "--sanitized", *exactly(THREAD_SANITIZER_CASES), environment=tsan),
               background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {**units, "ASAN_OPTIONS": SHORT_STACKS, "MOLDAU_SEEDS": "200"}))
     run.part(pytest("asan wire cases that run alone", "alone", 0, "tests/wire", "--sanitized", environment=asan))
     run.part(fuzzing(["--all"] if slow else []))

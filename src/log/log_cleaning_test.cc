@@ -173,8 +173,8 @@ TEST_P(CleaningCrash, AtEveryCall) {
     if (HasFailure()) return;
   }
 }
-INSTANTIATE_TEST_SUITE_P(Seeds, CleaningCrash, ::testing::Range(1, 9));
-INSTANTIATE_TEST_SUITE_P(SlowSeeds, CleaningCrash, ::testing::Range(9, 31));
+INSTANTIATE_TEST_SUITE_P(Seeds, CleaningCrash, ::testing::Range(1, 4));
+INSTANTIATE_TEST_SUITE_P(SlowSeeds, CleaningCrash, ::testing::Range(4, 31));
 
 // The n-th call of a cleaning fails. The log goes on or is fenced; what is on the disk is whole either way.
 class CleaningFault : public ::testing::TestWithParam<io::IoError::Kind> {};

@@ -210,12 +210,12 @@ def large_requests_about_records(context):
     sweep(context, "port", lambda api: api.name in DATA_APIS)
 
 
-@case(within=900)
+@case(full=True, within=900)
 def large_requests_about_groups(context):
     sweep(context, "port", is_about_groups)
 
 
-@case(within=900)
+@case(full=True, within=900)
 def large_requests_of_administrators(context):
     sweep(context, "port", lambda api: api.name not in DATA_APIS and not is_about_groups(api))
 

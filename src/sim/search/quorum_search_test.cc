@@ -21,12 +21,16 @@ std::string by_index(const testing::TestParamInfo<SearchBounds>& info) {
   return std::to_string(info.index);
 }
 
-INSTANTIATE_TEST_SUITE_P(Bounds, QuorumSearch,
-                         testing::ValuesIn(quorum_search_bounds().begin(), quorum_search_bounds().end()),
+auto values(std::span<const SearchBounds> bounds) {
+  return testing::ValuesIn(bounds.begin(), bounds.end());
+}
+
+constexpr size_t kWideBounds = 2;  // the first ones, which have the most states
+
+INSTANTIATE_TEST_SUITE_P(Bounds, QuorumSearch, values(quorum_search_bounds().subspan(kWideBounds)), by_index);
+INSTANTIATE_TEST_SUITE_P(SlowWideBounds, QuorumSearch, values(quorum_search_bounds().first(kWideBounds)),
                          by_index);
-INSTANTIATE_TEST_SUITE_P(SlowBounds, QuorumSearch,
-                         testing::ValuesIn(slow_search_bounds().begin(), slow_search_bounds().end()),
-                         by_index);
+INSTANTIATE_TEST_SUITE_P(SlowBounds, QuorumSearch, values(slow_search_bounds()), by_index);
 
 }  // namespace
 }  // namespace moldau::sim
