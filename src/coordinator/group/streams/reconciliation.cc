@@ -5,9 +5,13 @@
 namespace moldau::streams {
 namespace {
 
-bool may_still_own(const std::optional<Tasks>& owned, const Tasks& revoking) {
-  return std::ranges::any_of(revoking, [&](const auto& entry) {
-    return !owned || has_copy(*owned, entry.first, entry.second.role);
+// A member that has not yet followed a change of role reports its copy in the earlier role. So a task that leaves the member
+// is released only when no copy is reported. One that stays in another role is released when the old role is not reported.
+bool may_still_own(const std::optional<Tasks>& owned, const CurrentAssignment& assignment) {
+  return std::ranges::any_of(assignment.revoking, [&](const auto& entry) {
+    const auto& [task, copy] = entry;
+    if (!owned) return true;
+    return assignment.assigned.contains(task) ? has_copy(*owned, task, copy.role) : owned->contains(task);
   });
 }
 
@@ -40,11 +44,10 @@ void grant_free_tasks(const StreamsGroup& group, const Member& member, CurrentAs
 std::optional<CurrentAssignment> reconcile(const StreamsGroup& group, const Member& member,
                                            const std::optional<Tasks>& owned) {
   const CurrentAssignment& current = *member.current;
-  if (current.has_reached(group.assignment_epoch()) || may_still_own(owned, current.revoking))
-    return std::nullopt;
+  if (current.has_reached(group.assignment_epoch()) || may_still_own(owned, current)) return std::nullopt;
   CurrentAssignment next{current.epoch, current.previous_epoch};
   keep_or_revoke(current.assigned, group.target(*member.id), next);
-  if (may_still_own(owned, next.revoking)) {
+  if (may_still_own(owned, next)) {
     next.state = MemberState::kUnrevokedTasks;
     // The new epoch fences late commits for the tasks that it has just given up.
     if (current.state == MemberState::kUnrevokedTasks && current.epoch < group.assignment_epoch())

@@ -50,6 +50,22 @@ TEST(StreamsGroups, CopiesChangeTheirRoleInPlace) {
   EXPECT_EQ(bench.beat(b), "0 1");
 }
 
+TEST(StreamsGroups, ACopyThatIsReportedInItsEarlierRoleIsNotReleased) {
+  StreamsBench bench(without_delays(1), 2);
+  StreamThread a{"a", "p"}, b{"b", "q"}, sibling{"c", "p"};
+  for (StreamThread* thread : {&a, &b, &a, &a, &b}) bench.beat(*thread);
+  ASSERT_EQ(bench.beat(a), "0 s1");
+  const Tasks before_promotion = a.tasks;
+  bench.leave(b);
+  ASSERT_EQ(bench.beat(a), "0 1");
+  a.tasks = before_promotion;
+  bench.beat(sibling);
+  ASSERT_EQ(bench.beat(a), "0");
+  EXPECT_EQ(bench.beat(sibling), "") << "its process has reported the standby task";
+  bench.beat(a);
+  EXPECT_EQ(bench.beat(sibling), "1");
+}
+
 TEST(StreamsGroups, TimeoutsSurviveALoadAndAFailedAppend) {
   StreamsBench bench;
   StreamThread a{"a", "p"}, b{"b", "q"};

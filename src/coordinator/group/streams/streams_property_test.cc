@@ -44,7 +44,8 @@ std::vector<CoordinatorRecord> whole_state(const StreamsGroup* group) {
 
 class StreamsHistory {
  public:
-  explicit StreamsHistory(uint64_t seed) : random_(seed), standbys_(seed % 3), bench_(options(seed)) {
+  explicit StreamsHistory(uint64_t seed)
+      : random_(seed), standbys_(seed % 3), is_slow_(seed % 5 < 3), bench_(options(seed)) {
     for (size_t i = 0; i < threads_.size(); ++i) {
       if (i % 2 == 0) threads_[i].instance = std::to_string(i);
       restart(threads_[i]);
@@ -72,7 +73,7 @@ class StreamsHistory {
         break;
       case 8: bench_.commit(thread.id, thread.epoch, 0); break;
       case 9: compare_with_replay(); break;
-      default: heartbeat(thread);
+      default: is_slow_&& random_() % 2 == 0 ? slow_heartbeat(thread) : heartbeat(thread);
     }
     census();
   }
@@ -111,6 +112,12 @@ class StreamsHistory {
     else if (error != ErrorCode::kCoordinatorNotAvailable)
       thread = {thread.id, thread.process, thread.instance};
   }
+  // The thread takes the epoch, but has not yet changed its tasks by the next heartbeat.
+  void slow_heartbeat(StreamThread& thread) {
+    const Tasks before = thread.tasks;
+    heartbeat(thread);
+    if (thread.epoch != kJoinEpoch) thread.tasks = before;
+  }
   // What the threads believe. One that the group has removed can no longer commit.
   TaskCensus census() {
     TaskCensus out;
@@ -126,6 +133,7 @@ class StreamsHistory {
 
   std::mt19937_64 random_;
   size_t standbys_;
+  bool is_slow_;
   StreamsBench bench_;
   std::array<StreamThread, 6> threads_;
   int32_t tasks_ = 4;
