@@ -232,7 +232,7 @@ io::IoStatus ListedSegments::examine(size_t index, RemovedBatches& removed) {
     TRY(removed.keep_segment(segment.base));
     TRY(log_.files.disk().open(log_.files.path(segment.base, kLogSuffix), io::OpenMode::kTruncate));
     log_.segments.resize(segment, 0);
-    if (listed->size > 0) record_lost(index, "the file is an older copy");
+    if (listed->size > 0) record_lost(index, std::string(kOlderCopy));
     return log_.files.sync_names();
   }
   const Offset next = audit->findings().next, end = log_.segments.end_of(index);

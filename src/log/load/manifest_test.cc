@@ -3,6 +3,7 @@
 
 #include "base/crc32c.h"
 #include "log/repair/log_repair.h"
+#include "log/repair/segment_check.h"
 #include "log/testdata/keyed_log.h"
 
 namespace moldau::test {
@@ -58,6 +59,15 @@ struct ManifestTest : testing::Test, Fixture {
       work->turn() == LogCleaning::Turn::kPool ? static_cast<void>(work->run(1 << 20))
                                                : log->advance_cleaning(*work);
     return log->complete_cleaning(*work);
+  }
+
+  // As a running node does.
+  Spans check_first_segment() {
+    for (const auto work = SegmentCheck::prepare(*log, Offset(0)); !work->done();) {
+      work->run(1 << 20);
+      EXPECT_TRUE(work->advance(*log, now));
+    }
+    return damaged_spans(*log);
   }
 
   Status trim(Offset to) {
@@ -289,6 +299,40 @@ TEST_F(ManifestTest, ASegmentFromBeforeAMergeIsNotServed) {
   ASSERT_TRUE(close() && disk->replace(log_file(Offset(0)), as_bytes(old_copy)));
   ASSERT_TRUE(open(Offset(60), true));
   EXPECT_EQ(damaged_spans(*log), (Spans{{0, 50}}));
+}
+
+TEST_F(ManifestTest, AnOpenLogRejectsAllOfASegmentFromBeforeAMerge) {
+  const std::string old_copy = *disk->read_whole(log_file(Offset(0)));
+  options.segment_bytes = 10000;
+  ASSERT_TRUE(compact());
+  ASSERT_TRUE(disk->replace(log_file(Offset(0)), as_bytes(old_copy)));
+  EXPECT_EQ(check_first_segment(), (Spans{{0, 50}}));
+}
+
+TEST_F(ManifestTest, AnOpenLogRejectsAllOfASegmentFromBeforeACompaction) {
+  const std::string old_copy = *disk->read_whole(log_file(Offset(0)));
+  options.segment_bytes = 900;
+  ASSERT_TRUE(compact());
+  const std::string compacted = *disk->read_whole(log_file(Offset(0)));
+  ASSERT_TRUE(disk->replace(log_file(Offset(0)), as_bytes(old_copy)));
+  EXPECT_EQ(check_first_segment(), (Spans{{0, 10}}));
+  ASSERT_TRUE(flush() && open(Offset(60)));
+  EXPECT_EQ(damaged_spans(*log), (Spans{{0, 10}})) << "a start does not take the copy back";
+  ASSERT_TRUE(
+      detached([&](Log& l) { return replace_damaged(l, Offset(0), Offset(10), as_bytes(compacted), now); }));
+  EXPECT_EQ(*disk->read_whole(log_file(Offset(0))), compacted);
+  EXPECT_EQ(check_first_segment(), Spans{});
+}
+
+TEST_F(ManifestTest, AnOpenLogKeepsTheBatchesOfACompactedSegmentThatIsCutOrHasStrayBytes) {
+  options.segment_bytes = 10000;
+  ASSERT_TRUE(compact());
+  const std::string whole = *disk->read_whole(log_file(Offset(0)));
+  ASSERT_TRUE(disk->replace(log_file(Offset(0)), as_bytes(whole + std::string(100, '\0'))));
+  EXPECT_EQ(check_first_segment(), Spans{});
+  ASSERT_TRUE(disk->replace(log_file(Offset(0)), as_bytes(whole.substr(0, whole.size() - 1))));
+  EXPECT_EQ(check_first_segment().size(), 1u);
+  EXPECT_FALSE(log->damage().contains(Offset(0)));
 }
 
 TEST_F(ManifestTest, AMergedSegmentDoesNotReturn) {

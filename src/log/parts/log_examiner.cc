@@ -42,9 +42,9 @@ io::IoResult<std::vector<TxnEntry>> read_txn_index(io::FileSystem& files, const 
   return entries;
 }
 
-SegmentAudit::SegmentAudit(SegmentView view, JudgeRules rules, bool closed)
+SegmentAudit::SegmentAudit(SegmentView view, JudgeRules rules, Kind kind)
     : view_(std::move(view)),
-      closed_(closed),
+      kind_(kind),
       walk_(std::move(rules), 0, view_.size,
             {.on_batch = [this](const ScannedBatch& batch) { indexes_->add(batch); }}) {
   walk_.reject_if(
@@ -77,7 +77,29 @@ io::IoResult<int64_t> SegmentAudit::run(io::FileSystem& files, int64_t max_bytes
   findings_.file_missing = !file;
   TRY_ASSIGN(const int64_t bytes, walk_.run(file.get(), max_bytes));
   if (done()) conclude();
+  if (done() && file) TRY(reject_older_copy(*file));
   return index_bytes + bytes;
+}
+
+// A copy from before a compaction has values whose tombstones no replica keeps any more, so none of its batches counts. It is
+// shorter than the segment and whole, or its batches go on beyond it. A file that was put in place of a damaged one counts.
+io::IoStatus SegmentAudit::reject_older_copy(const io::File& file) {
+  if (kind_ != Kind::kCleaned || !view_.damaged.empty()) return {};
+  TRY_ASSIGN(const int64_t size, file.size());
+  if (size == 0 || size == view_.size) return {};
+  std::vector<DamagedRange>& ranges = findings_.ranges;
+  bool is_older = !ranges.empty() && (size < view_.size ? ranges.back().begin_byte == size
+                                                        : ranges.back().end_byte == view_.size);
+  if (!is_older && size > view_.size) {
+    std::array<uint8_t, kBatchHeaderSize> head{};
+    TRY_ASSIGN(const io::PartialRead read, io::read_past_bad_blocks(file, view_.size, head));
+    const auto frame = parse_batch_frame(Bytes(head).first(read.bytes));
+    is_older = frame && walk_.judge().may_follow(*frame);
+  }
+  if (!is_older) return {};
+  ranges = {{view_.base, view_.end, view_.base, 0, view_.size, std::string(kOlderCopy)}};
+  findings_.older_copy_size = size;
+  return {};
 }
 
 void SegmentAudit::conclude() {
@@ -86,11 +108,12 @@ void SegmentAudit::conclude() {
   ranges = judge.ranges();
   findings_.next = judge.next();
   findings_.history_differs = judge.history_differs();
-  if (closed_ && !view_.stale_indexes && (ranges.empty() || ranges.back().end_byte < view_.size) &&
+  const bool closed = kind_ != Kind::kActive;
+  if (closed && !view_.stale_indexes && (ranges.empty() || ranges.back().end_byte < view_.size) &&
       indexes_->shows_lost_tail(judge.next(), view_.end, view_.size))
     ranges.push_back({judge.next(), view_.end, view_.base, view_.size, view_.size, "the file is too short"});
   if (!ranges.empty()) return;  // the entries of damaged batches match nothing
-  findings_.bad_lookups = findings_.bad_lookups || !indexes_->lookups_are_right(closed_);
+  findings_.bad_lookups = findings_.bad_lookups || !indexes_->lookups_are_right(closed);
   findings_.bad_transactions = findings_.bad_transactions || !indexes_->transactions_are_right();
 }
 
@@ -117,8 +140,11 @@ SegmentView LogExaminer::view(const LogParts& log, size_t segment) {
 }
 
 std::unique_ptr<SegmentAudit> LogExaminer::audit(const LogParts& log, size_t segment) {
+  using enum SegmentAudit::Kind;
+  const bool is_cleaned = log.segments[segment].base < log.segments.cleaned_to().value_or(Offset(0));
+  const auto closed = is_cleaned ? kCleaned : kClosed;
   return std::make_unique<SegmentAudit>(view(log, segment), rules(log, segment),
-                                        segment + 1 < log.segments.count());
+                                        segment + 1 < log.segments.count() ? closed : kActive);
 }
 
 void LogExaminer::record(size_t segment, const std::vector<DamagedRange>& ranges) {

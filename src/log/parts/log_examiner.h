@@ -9,9 +9,13 @@
 
 namespace moldau {
 
+inline constexpr std::string_view kOlderCopy = "the file is an older copy";
+
 class SegmentAudit {
  public:
-  SegmentAudit(SegmentView view, JudgeRules rules, bool closed);
+  enum class Kind : uint8_t { kActive, kClosed, kCleaned };  // a cleaned segment is closed too
+
+  SegmentAudit(SegmentView view, JudgeRules rules, Kind kind);
   SegmentAudit(const SegmentAudit&) = delete;
   SegmentAudit& operator=(const SegmentAudit&) = delete;
 
@@ -26,7 +30,8 @@ class SegmentAudit {
     std::vector<DamagedRange> ranges;
     Offset next{0};  // after the last intact batch
     bool file_missing = false;
-    bool bad_lookups = false;  // the offset index or the time index
+    std::optional<int64_t> older_copy_size;  // the one range is then the whole segment
+    bool bad_lookups = false;                // the offset index or the time index
     bool bad_transactions = false;
     bool history_differs = false;
   };
@@ -35,9 +40,10 @@ class SegmentAudit {
  private:
   io::IoResult<int64_t> read_indexes(io::FileSystem& files);
   void conclude();
+  io::IoStatus reject_older_copy(const io::File& file);
 
   SegmentView view_;
-  bool closed_;
+  Kind kind_;
   std::optional<IndexJudge> indexes_;
   SegmentWalk walk_;
   Findings findings_;

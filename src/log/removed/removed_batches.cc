@@ -100,11 +100,15 @@ io::IoStatus RemovedBatches::keep_segment(Offset segment) {
   TRY_ASSIGN(const int64_t size, file->size());
   if (size == 0) return {};
   TRY(file->sync());
+  io::IoStatus renamed = rename_segment(segment, size);
+  return lacks_space(renamed) ? keep_tail(segment, 0) : renamed;
+}
+
+io::IoStatus RemovedBatches::rename_segment(Offset segment, int64_t size) {
   TRY_ASSIGN(const std::string path, kept_path(segment, "whole"));
-  io::IoStatus renamed = files_.rename(segment_path(segment), path);
-  if (lacks_space(renamed)) return keep_tail(segment, 0);
-  if (renamed) log_kept(size, segment);
-  return renamed;
+  TRY(files_.rename(segment_path(segment), path));
+  log_kept(size, segment);
+  return {};
 }
 
 void RemovedBatches::delete_if_expired(const std::string& name) {

@@ -33,6 +33,8 @@ class RemovedBatches {
   io::IoStatus keep_tail(Offset segment, int64_t from);
   // Keeps a whole .log file. The caller then removes it if it still exists, and syncs the directory.
   io::IoStatus keep_segment(Offset segment);
+  // The same without reading or syncing the file, which has `size` bytes. It fails on a full disk.
+  io::IoStatus rename_segment(Offset segment, int64_t size);
 
   // Deletes the directory's file `name` if it holds removed batches and has expired. A failure leaves it for the next call.
   void delete_if_expired(const std::string& name);

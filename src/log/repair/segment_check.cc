@@ -1,6 +1,7 @@
 #include "log/repair/segment_check.h"
 
 #include "log/parts/log_examiner.h"
+#include "log/removed/removed_batches.h"
 #include "log/segment/segment.h"
 
 namespace moldau {
@@ -65,11 +66,16 @@ void SegmentCheck::record(Log& log, WallMs now_ms) {
   const size_t index = log.parts().segments.floor(base());
   Segment& segment = log.parts().segments[index];
   SegmentAudit::Findings findings = state_->audit->findings();
-  if (findings.file_missing) {
-    // An open descriptor may have taken more appends since. An empty file keeps the segment's place.
-    if (segment.size > 0)
-      findings.ranges = {
-          {base(), log.parts().segments.end_of(index), base(), 0, segment.size, "the file is missing"}};
+  // An open descriptor may have taken more appends since.
+  if (findings.file_missing && segment.size > 0)
+    findings.ranges = {
+        {base(), log.parts().segments.end_of(index), base(), 0, segment.size, "the file is missing"}};
+  // A start would take an older copy for a file that was put back to mend the range.
+  const bool is_set_aside =
+      findings.older_copy_size &&
+      RemovedBatches(log.parts().files.disk(), log.parts().files.logger(), log.directory(), now_ms)
+          .rename_segment(base(), *findings.older_copy_size);
+  if (findings.file_missing || is_set_aside) {  // an empty file keeps the segment's place
     segment.files.reset();
     segment.revision = log.parts().segments.next_layout();
     log.parts().durable.names_pending = true;
