@@ -166,6 +166,28 @@ def a_repair_from_a_less_compacted_replica_brings_no_deleted_key_back(context):
     assert set(receive(first, "t", form="%k\\n")) == {f"{number:02}" for number in range(RECORDS) if number != 3} | {"filler"}
 
 
+@case(full=True)
+def an_older_copy_of_a_segment_under_a_running_broker_brings_no_deleted_key_back(context):
+    cluster = Cluster(context, ["moldau"] * 2, properties={"log.cleaner.backoff.ms": "100"}).start()
+    first, second = cluster.brokers.values()
+    fill(cluster, [1, 2], COMPACTED)
+    older = first_segment(first).read_bytes()
+    write(first, b"03", None)
+
+    def offsets(broker):
+        return {each["base_offset"] for each in read_batches(stored(broker)) if each.get("count")}
+
+    def is_deleted():
+        write(first, b"filler")
+        return all(offsets(broker) & {0, 3, RECORDS - 1, RECORDS} == {0, RECORDS - 1} for broker in (first, second))
+    wait_until(is_deleted, 60, "the removal of the key and its tombstone")
+    first_segment(first).write_bytes(older)
+    scrub(first)
+    wait_for_line(first, "are repaired from broker 2")
+    reassigned(cluster, "t", [1])
+    assert set(receive(first, "t", form="%k\\n")) == {f"{number:02}" for number in range(RECORDS) if number != 3} | {"filler"}
+
+
 def repair_from_follower(cluster):
     intact = fill(cluster.start(), [1, 2])
     spoil(cluster.brokers[1], 3, 7)
