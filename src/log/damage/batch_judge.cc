@@ -19,12 +19,15 @@ bool may_have_zeroed_offset(const ScannedBatch& batch, Offset successor) {
   return batch.frame.base_offset.value < step && successor - batch.frame.next_offset() >= step;
 }
 
+bool fills(const BatchFrame& frame, Offset from, Offset end) {
+  return from + (frame.next_offset() - frame.base_offset) == end;
+}
+
 // They overlap, neither is in its place, and together they fill the offsets from `start` to the third batch exactly.
 bool have_both_moved(const BatchFrame& first, const BatchFrame& second, Offset start, Offset third) {
   const Offset between = start + (first.next_offset() - first.base_offset);
   return !first.wrapper && !second.wrapper && second.base_offset <= first.last_offset &&
-         first.base_offset != start && second.base_offset != between &&
-         between + (second.next_offset() - second.base_offset) == third;
+         first.base_offset != start && second.base_offset != between && fills(second, between, third);
 }
 
 }  // namespace
@@ -67,8 +70,10 @@ void BatchJudge::add_damaged(const BatchFrame& frame, int64_t position) {
 
 void BatchJudge::finish(int64_t position) {
   end_position_ = position;
+  const bool is_open = rules_.end == kBeyondAnyOffset;
+  if (is_open && position == rules_.batch_end_position) rules_.end = rules_.batch_end;
   while (!waiting_.empty()) decide();
-  close_range(rules_.end == kBeyondAnyOffset ? next_ : std::max(next_, rules_.end), position);
+  close_range(is_open ? next_ : std::max(next_, rules_.end), position);
 }
 
 void BatchJudge::decide() {
@@ -80,10 +85,13 @@ void BatchJudge::decide() {
     return add_bad_bytes(batch.position, "the base offset is wrong");
   }
   if (has_wrong_offset(batch)) {
-    // Between the gaps of a compacted log, either of two overlapping batches may be the one that has moved.
-    if (rules_.compacted && may_follow(batch.frame) && batch.frame.next_offset() <= third &&
-        !waiting_.empty() && waiting_[0].frame.base_offset <= batch.frame.last_offset &&
-        waiting_[0].frame.next_offset() != third)
+    // Behind a gap, either of two overlapping batches may be the one that has moved. A wrapper shows only its last
+    // offset, so it always seems to follow a gap.
+    if (may_follow(batch.frame) && batch.frame.next_offset() <= third && !waiting_.empty() &&
+        waiting_[0].frame.base_offset <= batch.frame.last_offset &&
+        waiting_[0].frame.next_offset() != third &&
+        (rules_.compacted || waiting_[0].frame.wrapper ||
+         fills(waiting_[0].frame, batch.frame.next_offset(), third)))
       waiting_.pop_front();
     return add_bad_bytes(batch.position, "the base offset is wrong");
   }
@@ -143,8 +151,8 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
            second.base_offset > frame.next_offset();
   // They overlap: this one was raised, or the second was lowered.
   if (second.base_offset < without_jump) return false;
-  if (rules_.compacted && jumps) return true;  // between gaps, both may be true
-  return frame.next_offset() + (second.next_offset() - second.base_offset) != third;
+  // If no damage explains the jump, both may be true: the third batch may have moved too, or follow a damaged one.
+  return rules_.compacted || !after_damage || !fills(second, frame.next_offset(), third);
 }
 
 bool BatchJudge::differs_from_history(const BatchFrame& frame) const {

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
+
 namespace moldau {
 namespace {
 
@@ -207,6 +210,71 @@ TEST(BatchJudge, ABatchWithAWrongEpochKeepsItsOffsetsFromALoweredOne) {
   }
   judge.finish(batch.position);
   EXPECT_EQ(judge.ranges().at(0).end, Offset(2));
+}
+
+TEST(BatchJudge, TrustsNeitherOfTwoWrappersWhoseOffsetsFall) {
+  BatchJudge judge({.base = Offset(0), .end = Offset(40), .compacted = false}, 0, {});
+  ScannedBatch batch{.frame = {.size = 100}};
+  batch.frame.magic = 1;
+  batch.frame.wrapper = true;
+  for (const int64_t offset : {9, 19, 13, 39}) {  // the third was 29
+    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    judge.add(batch);
+    batch.position += batch.frame.size;
+  }
+  judge.finish(batch.position);
+  EXPECT_EQ(judge.ranges().at(0).begin_byte, 100);
+  EXPECT_EQ(judge.ranges().at(0).end_byte, 300);
+}
+
+constexpr int kSweptBatches = 7;
+// The faults from 0 on flip that bit of the base offset.
+constexpr int kBadHeader = -2, kBadChecksum = -1, kOffsetBits = 6;
+
+// `starts` has the base offset of each batch, and the end. `faults` is by batch.
+void expect_only_intact_batches(const std::vector<int64_t>& starts, const std::map<int, int>& faults,
+                                bool is_last_segment) {
+  constexpr int64_t kBytes = 64;
+  JudgeRules rules{.base = Offset(starts.front()), .compacted = false};
+  (is_last_segment ? rules.batch_end : rules.end) = Offset(starts.back());
+  if (is_last_segment) rules.batch_end_position = kSweptBatches * kBytes;
+  std::vector<int> accepted;
+  BatchJudge judge(rules, 0, {.on_batch = [&](const ScannedBatch& batch) {
+                     accepted.push_back(static_cast<int>(batch.position / kBytes));
+                   }});
+  for (int i = 0; i < kSweptBatches; ++i) {
+    const bool has_bad_bytes = faults.contains(i) && faults.at(i) < 0;
+    ScannedBatch batch{.frame = {.size = kBytes}, .position = i * kBytes};
+    batch.frame.magic = kMagic2;
+    batch.frame.base_offset =
+        Offset(starts[i] ^ (faults.contains(i) && !has_bad_bytes ? 1 << faults.at(i) : 0));
+    batch.frame.last_offset = batch.frame.base_offset + (starts[i + 1] - starts[i] - 1);
+    has_bad_bytes ? judge.add_bad_bytes(batch.position, "bad") : judge.add(batch);
+    if (has_bad_bytes && faults.at(i) == kBadChecksum) judge.add_damaged(batch.frame, batch.position);
+  }
+  judge.finish(kSweptBatches * kBytes);
+  // Two faults may cost one intact neighbour.
+  EXPECT_TRUE(std::ranges::none_of(accepted, [&](int i) { return faults.contains(i); }) &&
+              std::ssize(accepted) >= kSweptBatches - (faults.size() == 1 ? 1 : 3))
+      << testing::PrintToString(std::tuple(starts, faults, is_last_segment, accepted));
+}
+
+void sweep_two_faults(const std::vector<int64_t>& starts, bool is_last_segment) {
+  for (int first = 0; first < kSweptBatches; ++first)
+    for (int second = first; second < kSweptBatches; ++second)
+      for (int one = kBadHeader; one < kOffsetBits; ++one)
+        for (int other = kBadHeader; other < kOffsetBits && !testing::Test::HasFailure(); ++other)
+          expect_only_intact_batches(starts, {{first, one}, {second, other}}, is_last_segment);
+}
+
+TEST(BatchJudge, NoTwoFaultsMoveABatchOfALogWithoutGaps) {
+  for (const int64_t base : {0, 5, 8, 14})
+    for (const int with_two_records : {0, 0b1111111, 0b0101010, 0b1010101, 0b0110011}) {
+      std::vector starts{base};
+      for (int i = 0; i < kSweptBatches; ++i)
+        starts.push_back(starts.back() + 1 + ((with_two_records >> i) & 1));
+      for (const bool is_last_segment : {false, true}) sweep_two_faults(starts, is_last_segment);
+    }
 }
 
 }  // namespace
