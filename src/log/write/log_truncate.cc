@@ -56,6 +56,14 @@ io::IoStatus shorten(io::FileSystem& files, const std::string& path, IndexTail<E
   return file ? (*file)->truncate(int64_t{kept} * static_cast<int64_t>(Entry::kSize)) : io::IoStatus{};
 }
 
+// The batch before it must agree, because a flipped bit can give an earlier batch that base offset.
+bool begins_at(SegmentSearch& search, const Located& batch, Offset offset, Offset segment_base) {
+  if (batch.base_offset != offset) return false;
+  if (offset == segment_base) return true;
+  const auto before = search.locate(offset - 1);
+  return before && *before && (*before)->position + (*before)->size == batch.position;
+}
+
 }  // namespace
 
 Status LogTruncator::write_epochs() {
@@ -96,9 +104,11 @@ Status LogTruncator::truncate_to(Offset to, WallMs now_ms, TruncatedBatches batc
     enter(Truncation::kBegun);
     TRY(LogFlusher(log_).leave_journal());
     const size_t last = log_.segments.floor(to);
+    const Offset last_end = log_.segments.end_of(last);
     if (last + 1 < log_.segments.count()) TRY(unlist_after(last));
     if (const auto dropped = log_.segments.remove_from(last + 1, kept); !dropped)
       return truncation_failed(dropped.error());
+    log_.segments.set_end(last_end);  // a check of the segment rejects the offsets beyond it
   }
   if (truncation_ < Truncation::kSegmentCut) TRY(cut_segment(to, now_ms, kept));
   TRY(shorten_indexes(log_.segments.active()));
@@ -138,7 +148,8 @@ Status LogTruncator::cut_segment(Offset to, WallMs now_ms, RemovedBatches* kept)
     std::vector<AbortedTransaction> none;
     auto at = search.locate(to);
     // Damage must neither move the cut nor get into the shortened transaction index unnoticed.
-    if (!at || !*at || (*at)->base_offset != to || !search.collect_aborted(to, Offset(0), none)) {
+    if (!at || !*at || !begins_at(search, **at, to, segment.base) ||
+        !search.collect_aborted(to, Offset(0), none)) {
       if (const auto checked = LogExaminer(log_).check(index); !checked)
         return truncation_failed(checked.error());
       view.damaged = log_.damage.in_segment(segment.base);
