@@ -42,10 +42,12 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
   }
   for (const DamagedRange& known : std::exchange(how.rules.known, {})) {
     if (known.end <= question.from)
-      from = std::max(from, known.end_byte);
+      from = std::max(from, known.end_byte), how.rules.base = std::max(how.rules.base, known.end);
     else
       size = std::min(size, known.begin_byte), how.rules.end = std::min(how.rules.end, known.first);
   }
+  // Everything before `from` ends below the target, so the search has followed a raised base offset.
+  if (question.position < from) return Verified{.end = question.position, .met_damage = true};
   if (only_cache && how.end - from > kMaxVerifiedOnLane) return std::unexpected(Miss{});
   TRY_ASSIGN(const auto file, search.log_file());
   Verified verified{.end = how.end};
