@@ -58,7 +58,6 @@ Status LogLoader::load(LogTruncator& truncator) {
   Status restored = truncator.restore_active(how_.now_ms);
   if (!restored && how_.shortage) *how_.shortage = log_.files.shortage();
   TRY(restored);
-  log_.segments.active().hot_from = log_.segments.active().size;
   // The next segment's name preserves the log end offset. Without space for it, the repair rolls.
   if (const Offset base = log_.segments.active().base;
       log_.segments.end() > base && !log_.damage.in_segment(base).empty())

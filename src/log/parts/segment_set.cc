@@ -141,7 +141,10 @@ void SegmentSet::detach_files() {
 }
 
 void SegmentSet::close_files() {
-  for (auto& segment : segments_) segment->files.reset();
+  for (auto& segment : segments_) {
+    segment->files.reset();
+    segment->hot_from = segment->size;  // the next file may be a copy of what the disk has returned
+  }
 }
 
 }  // namespace moldau
