@@ -173,7 +173,7 @@ constexpr std::string_view kRequiredEvents[] = {
 std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters) {
   std::vector<std::string> names(std::begin(kRequiredEvents), std::end(kRequiredEvents));
   for (const RarePath* path = RarePath::first; path; path = path->next)
-    names.push_back(SeedHooks::counter_of(path->name));
+    if (path->name != kPathOfOldCopyLeads) names.push_back(SeedHooks::counter_of(path->name));
   std::erase_if(names,
                 [&](const std::string& name) { return counters.contains(name) && counters.at(name) > 0; });
   std::ranges::sort(names);

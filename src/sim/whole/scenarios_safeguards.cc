@@ -4,6 +4,8 @@
 #include "protocol/messages/controller_registration.h"
 #include "raft/driver/raft_driver.h"
 #include "sim/clients/blocking_call.h"
+#include "sim/invariants/coverage.h"
+#include "sim/invariants/seed_hooks.h"
 #include "sim/whole/cluster_faults.h"
 #include "sim/whole/cluster_stage.h"
 #include "sim/whole/scenarios.h"
@@ -140,6 +142,8 @@ void old_copy_leads(ClusterStage& s) {
           [&] { return s.log_end(kBrokerWithOldCopy) > s.committed_end(); });
   for (const int id : {5, 6}) s.start(id);
   s.await_full_isr(0);
+  s.expect(kPathOfOldCopyLeads,
+           s.cluster().rare().counts().contains(SeedHooks::counter_of(kPathOfOldCopyLeads)));
   s.expect("a follower has taken over", s.leader() != kBrokerWithOldCopy);
   s.await_commits();
 }
