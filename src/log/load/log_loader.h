@@ -52,6 +52,8 @@ class LogLoader {
   JudgeRules recovery_rules(size_t index, LeaderEpoch epoch_before) const;
   bool exceeds_witnessed_epoch(const BatchFrame& frame) const;
   bool ends_at_witness() const;
+  bool witnesses_last_epoch() const;
+  LeaderEpoch known_epoch_of(const BatchFrame& frame) const;
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   io::IoResult<bool> hole_after(size_t index, Offset next);

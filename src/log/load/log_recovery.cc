@@ -280,11 +280,24 @@ io::IoStatus LogLoader::recover() {
 
 // The checksum omits the leader epoch, and no batch follows the last one. A raised epoch there would look like another history.
 bool LogLoader::exceeds_witnessed_epoch(const BatchFrame& frame) const {
-  const LogExtent& witnessed = how_.witnessed;
-  // The bytes are noted last, so they show that the epoch belongs to this end.
-  return frame.next_offset() == witnessed.end && ends_at_witness() &&
-         log_.segments.bytes() == witnessed.bytes && witnessed.last_epoch != kNoLeaderEpoch &&
-         frame.leader_epoch > witnessed.last_epoch;
+  return frame.next_offset() == how_.witnessed.end && witnesses_last_epoch() &&
+         frame.leader_epoch > how_.witnessed.last_epoch;
+}
+
+// The bytes are noted last, so they show that the epoch belongs to this end.
+bool LogLoader::witnesses_last_epoch() const {
+  return ends_at_witness() && log_.segments.bytes() == how_.witnessed.bytes &&
+         how_.witnessed.last_epoch != kNoLeaderEpoch;
+}
+
+// No checksum covers the batch's own field, so the manifest and the witness overrule it.
+LeaderEpoch LogLoader::known_epoch_of(const BatchFrame& frame) const {
+  if (frame.leader_epoch.value < 0) return frame.leader_epoch;
+  if (listed_.is_current() && frame.last_offset < listed_.manifest().end)
+    return stored_epochs_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
+  // Only the epoch's first batch can be lowered without a fall. If later ones differ too, the file is another one.
+  const bool begins_last_epoch = frame.base_offset == how_.witnessed.epoch_start && witnesses_last_epoch();
+  return begins_last_epoch ? how_.witnessed.last_epoch : frame.leader_epoch;
 }
 
 // Whether the log ended exactly there, apart from a write that had not returned. A truncation notes no bytes.
@@ -407,9 +420,10 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   std::vector<AbortedTransaction> aborted;
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
-    BatchFrame frame = batch.frame;  // no checksum covers its epoch, but the manifest has one
-    if (listed_.is_current() && frame.last_offset < listed_.manifest().end && frame.leader_epoch.value >= 0)
-      frame.leader_epoch = stored_epochs_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
+    BatchFrame frame = batch.frame;
+    frame.leader_epoch = known_epoch_of(frame);
+    if (frame.leader_epoch != batch.frame.leader_epoch && frame.base_offset == how_.witnessed.epoch_start)
+      log_.damage.suspect(segment.base);
     take_epoch(frame);
     // The earlier process may have seen a sync of these bytes fail (S4).
     if (batch.frame.last_offset >= how_.recovery_point.value_or(Offset(0)))
