@@ -148,7 +148,9 @@ std::unique_ptr<TimestampSearch> TimestampSearch::prepare(const LogParts& log, W
     TimestampSearch::Candidate& candidate = search->candidates_.emplace_back(log.segments.view_of(i));
     candidate.rules = LogExaminer::rules(log, i);
     candidate.view.stem = segment.path(log.files.directory(), "");
-    if (segment.max_timestamp_known) candidate.max = {segment.max_timestamp, segment.max_timestamp_offset};
+    // Beside a damaged range, too low a maximum gives an error. Without one, it would hide the segment.
+    if (segment.max_timestamp_known && (!candidate.view.stale_indexes || !candidate.view.damaged.empty()))
+      candidate.max = {segment.max_timestamp, segment.max_timestamp_offset};
   }
   return search;
 }

@@ -244,6 +244,7 @@ Status LogTruncator::restore_active(WallMs now_ms) {
       return log_.files.storage_error("read the active segment", error, !may_heal(error));
     }
     log_.damage.suspect(segment.base);
+    log_.damage.set_bad_indexes(segment.base, true);  // its largest timestamp is unknown
     return {};
   };
   growing.bytes_since_entry = 0;
