@@ -88,6 +88,40 @@ TEST(LogRepairTest, OnlyAWholeWitnessExposesARaisedEpochOfTheLastBatch) {
   }
 }
 
+TEST(LogRepairTest, ALoweredEpochDoesNotMoveTheWitnessedStartOfTheLastOne) {
+  HarmedLog h(false, 20);
+  h.how.witnessed = extent_of(*h.log);
+  h.flip(30, 15);  // from 3 to 2
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
+  EXPECT_FALSE(h.log->damage().suspects().empty());
+  h.scrub();
+  ASSERT_EQ(h.ranges(), h.span(30, 30));
+  ASSERT_TRUE(h.restore());
+  h.expect_whole();
+}
+
+TEST(LogRepairTest, TheWitnessDoesNotVouchForATailOfAnotherEpoch) {
+  HarmedLog h(false, 20);
+  h.how.witnessed = extent_of(*h.log);
+  for (size_t batch = 30; batch < 40; ++batch) h.flip(batch, 15);
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(extent_of(*h.log).last_epoch, LeaderEpoch(2));
+}
+
+TEST(LogRepairTest, ABadHeaderAtACleanStartHidesNoSegmentFromASearchByTime) {
+  HarmedLog h;
+  ASSERT_TRUE(h.close());
+  h.flip(30, 16);  // the magic byte
+  ASSERT_TRUE(h.open(h.end, true));
+  for (int known = 0; known < 2; ++known, h.scrub()) {
+    const auto found = h.find(5360);
+    EXPECT_TRUE(!found || (*found && (*found)->offset == h.batches[35].base)) << known;
+  }
+  ASSERT_TRUE(h.restore());
+  EXPECT_EQ(h.find(5360).value().value().offset, h.batches[35].base);
+}
+
 TEST(LogRepairTest, ReadersStopBeforeDamage) {
   HarmedLog h;
   h.flip(14);
