@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "log/load/epoch_evidence.h"
 #include "log/load/format3_files.h"
 #include "log/load/listed_segments.h"
 #include "log/load/log_open.h"
@@ -50,10 +51,8 @@ class LogLoader {
   io::IoResult<ScanEnd> recover_durable(size_t index, const io::File& file, const ScanRules& rules,
                                         const std::function<void(const ScannedBatch&)>& visit);
   JudgeRules recovery_rules(size_t index, LeaderEpoch epoch_before) const;
-  bool exceeds_witnessed_epoch(const BatchFrame& frame) const;
   bool ends_at_witness() const;
-  bool witnesses_last_epoch() const;
-  LeaderEpoch known_epoch_of(const BatchFrame& frame) const;
+  EpochEvidence epoch_evidence() const;
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   io::IoResult<bool> hole_after(size_t index, Offset next);

@@ -278,26 +278,11 @@ io::IoStatus LogLoader::recover() {
   return {};
 }
 
-// The checksum omits the leader epoch, and no batch follows the last one. A raised epoch there would look like another history.
-bool LogLoader::exceeds_witnessed_epoch(const BatchFrame& frame) const {
-  return frame.next_offset() == how_.witnessed.end && witnesses_last_epoch() &&
-         frame.leader_epoch > how_.witnessed.last_epoch;
-}
-
-// The bytes are noted last, so they show that the epoch belongs to this end.
-bool LogLoader::witnesses_last_epoch() const {
-  return ends_at_witness() && log_.segments.bytes() == how_.witnessed.bytes &&
-         how_.witnessed.last_epoch != kNoLeaderEpoch;
-}
-
-// No checksum covers the batch's own field, so the manifest and the witness overrule it.
-LeaderEpoch LogLoader::known_epoch_of(const BatchFrame& frame) const {
-  if (frame.leader_epoch.value < 0) return frame.leader_epoch;
-  if (listed_.is_current() && frame.last_offset < listed_.manifest().end)
-    return stored_epochs_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
-  // Only the epoch's first batch can be lowered without a fall. If later ones differ too, the file is another one.
-  const bool begins_last_epoch = frame.base_offset == how_.witnessed.epoch_start && witnesses_last_epoch();
-  return begins_last_epoch ? how_.witnessed.last_epoch : frame.leader_epoch;
+EpochEvidence LogLoader::epoch_evidence() const {
+  // The bytes are noted last, so they show that the epoch belongs to this end.
+  const bool is_whole = ends_at_witness() && log_.segments.bytes() == how_.witnessed.bytes;
+  return {stored_epochs_, listed_.is_current() ? listed_.manifest().end : Offset(0),
+          is_whole ? how_.witnessed : LogExtent{}};
 }
 
 // Whether the log ended exactly there, apart from a write that had not returned. A truncation notes no bytes.
@@ -333,6 +318,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
 
   LogExaminer examiner(log_);
   std::vector<DamagedRange> ranges;
+  const EpochEvidence evidence = epoch_evidence();
   std::optional<DamagedRange> tail;
   bool stopped = false;
   const auto keep = [&](const DamagedRange& range) {
@@ -353,7 +339,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
               (end.next >= durable_end && (ranges.empty() || ranges.back().end_byte < batch.position)) ||
               (end.next >= contiguous_from_ && batch.frame.base_offset != end.next);
     if (stopped) return;
-    stopped = is_last && exceeds_witnessed_epoch(batch.frame);
+    stopped = is_last && evidence.is_raised_last_batch(batch.frame);
     if (stopped) {
       tail = {batch.frame.base_offset, known_end_,   segment.base,
               batch.position,          segment.size, std::string(kWrongLeaderEpoch)};
@@ -418,11 +404,12 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   rules.progress = [&](int64_t bytes) { return report(bytes); };
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;
+  const EpochEvidence evidence = epoch_evidence();
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
     BatchFrame frame = batch.frame;
-    frame.leader_epoch = known_epoch_of(frame);
-    if (frame.leader_epoch != batch.frame.leader_epoch && frame.base_offset == how_.witnessed.epoch_start)
+    frame.leader_epoch = evidence.epoch_of(frame);
+    if (frame.leader_epoch != batch.frame.leader_epoch && evidence.begins_last_epoch(frame))
       log_.damage.suspect(segment.base);
     take_epoch(frame);
     // The earlier process may have seen a sync of these bytes fail (S4).

@@ -1,0 +1,37 @@
+// EpochEvidence: what the manifest and the crash witness know of a batch's leader epoch, which no checksum covers. Pure.
+#pragma once
+#include "log/state/batch_frame.h"
+#include "log/state/leader_epochs.h"
+#include "log/state/witness_slot.h"
+
+namespace moldau {
+
+class EpochEvidence {
+ public:
+  // `listed` holds below `listed_end`, and outlives this object. `witnessed` is empty unless the log ended exactly there.
+  EpochEvidence(const LeaderEpochs& listed, Offset listed_end, const LogExtent& witnessed)
+      : listed_(listed), listed_end_(listed_end), witnessed_(witnessed) {}
+
+  LeaderEpoch epoch_of(const BatchFrame& frame) const {
+    if (frame.leader_epoch.value < 0) return frame.leader_epoch;
+    if (frame.last_offset < listed_end_)
+      return listed_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
+    // Only the epoch's first batch can be lowered without a fall. If later ones differ too, the file is another one.
+    return begins_last_epoch(frame) ? witnessed_.last_epoch : frame.leader_epoch;
+  }
+  bool begins_last_epoch(const BatchFrame& frame) const {
+    return witnessed_.last_epoch != kNoLeaderEpoch && frame.base_offset == witnessed_.epoch_start;
+  }
+  // No batch follows the last one, so a raised epoch there would look like another history.
+  bool is_raised_last_batch(const BatchFrame& frame) const {
+    return witnessed_.last_epoch != kNoLeaderEpoch && frame.next_offset() == witnessed_.end &&
+           frame.leader_epoch > witnessed_.last_epoch;
+  }
+
+ private:
+  const LeaderEpochs& listed_;
+  Offset listed_end_;
+  LogExtent witnessed_;
+};
+
+}  // namespace moldau
