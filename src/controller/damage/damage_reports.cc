@@ -17,10 +17,15 @@ bool DamageReports::add(const ClusterImage& image, const protocol::BrokerHeartbe
     if (partition && partition->replicas.contains(broker)) reported.insert(which);
   }
   const auto [known, is_first] = damaged_.try_emplace(broker);
-  const bool cleared = is_first || !std::ranges::includes(reported, known->second);
+  const bool cleared =
+      awaited_.erase(broker) > 0 || is_first || !std::ranges::includes(reported, known->second);
   known->second = std::move(reported);
   if (is_first) std::erase_if(damaged_, [&](const auto& entry) { return !image.broker(entry.first); });
   return cleared;
+}
+
+void DamageReports::await_next(BrokerId broker) {
+  if (damaged_.contains(broker)) awaited_.insert(broker);
 }
 
 bool DamageReports::is_damaged(const TopicPartition& which, BrokerId replica) const {
@@ -30,7 +35,8 @@ bool DamageReports::is_damaged(const TopicPartition& which, BrokerId replica) co
 
 bool DamageReports::may_be_damaged(const ClusterImage& image, const TopicPartition& which,
                                    BrokerId replica) const {
-  return damaged_.contains(replica) ? is_damaged(which, replica) : has_healing_version(image, replica);
+  const bool has_reported = damaged_.contains(replica) && !awaited_.contains(replica);
+  return is_damaged(which, replica) || (!has_reported && has_healing_version(image, replica));
 }
 
 std::vector<TopicPartition> DamageReports::with_damaged_leader(const ClusterImage& image) const {

@@ -27,6 +27,16 @@
 namespace moldau {
 namespace {
 
+// A dead broker stays in the ISR until it is fenced. It must not become the reason to delete the other copies.
+auto plan_reassignments_in_term(ControllerTerm& term,
+                                const protocol::AlterPartitionReassignmentsRequest& request) {
+  for (const auto& topic : request.topics)
+    for (const auto& partition : topic.partitions)
+      if (partition.replicas)
+        for (const int32_t id : *partition.replicas) term.damage().await_next(BrokerId(id));
+  return plan_reassignments(term.view(), request);
+}
+
 auto plan_registration_in_term(ControllerTerm& term, io::Logger& logger,
                                const protocol::BrokerRegistrationRequest& request) {
   const BrokerId id(request.broker_id);
@@ -151,7 +161,7 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           command, [&](const auto& request) { return plan_elect_leaders(view, request, term.now()); });
     case ApiKey::kAlterPartitionReassignments:
       return plan_as<protocol::AlterPartitionReassignmentsRequest>(
-          command, [&](const auto& request) { return plan_reassignments(view, request); });
+          command, [&](const auto& request) { return plan_reassignments_in_term(term, request); });
     case ApiKey::kAlterClientQuotas:
       return plan_as<protocol::AlterClientQuotasRequest>(
           command, [&](const auto& request) { return plan_client_quotas(view, request); });

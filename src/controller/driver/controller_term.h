@@ -54,6 +54,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   // Keeps the broker's clock, and tells it those of the other nodes.
   void compare_clocks(const protocol::BrokerHeartbeatRequest& heartbeat,
                       protocol::BrokerHeartbeatResponse& response);
+  DamageReports& damage() { return damage_; }
   Healer& healer() { return healer_; }
   RandomStream& random() { return random_; }
   AclIndex& acl_index() { return acl_index_; }

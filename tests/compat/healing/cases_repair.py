@@ -133,6 +133,20 @@ def a_reassignment_keeps_the_last_intact_copy_until_the_repair(context):
     assert stored(first) == intact
 
 
+@case()
+def a_reassignment_to_a_dead_member_of_the_isr_keeps_the_other_copy(context):
+    cluster = Cluster(context, ["moldau"] * 2, overrides={"broker.crash.detection.enable": "false"}).start()
+    intact = fill(cluster, [1, 2])
+    first, second = cluster.brokers.values()
+    second.kill9()
+    first_segment(second).unlink()
+    reassign(cluster, "t", [2])
+    assert reassigning(first)
+    second.start()
+    cluster.wait_for("t", lambda p: p["replica_nodes"] == [2], "the end of the reassignment")
+    assert stored(second) == intact
+
+
 @case(full=True)
 def a_repair_from_a_less_compacted_replica_brings_no_deleted_key_back(context):
     cluster = Cluster(context, ["moldau"] * 2, properties={"log.cleaner.backoff.ms": "100"})
