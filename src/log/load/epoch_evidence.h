@@ -16,16 +16,20 @@ class EpochEvidence {
     if (frame.leader_epoch.value < 0) return frame.leader_epoch;
     if (frame.last_offset < listed_end_)
       return listed_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
-    // Only the epoch's first batch can be lowered without a fall. If later ones differ too, the file is another one.
-    return begins_last_epoch(frame) ? witnessed_.last_epoch : frame.leader_epoch;
+    // Only the epoch's first batch can be lowered without a fall. The last batch must show that the file is the witnessed one.
+    return begins_last_epoch(frame) && frame.next_offset() < witnessed_.end ? witnessed_.last_epoch
+                                                                            : frame.leader_epoch;
   }
   bool begins_last_epoch(const BatchFrame& frame) const {
     return witnessed_.last_epoch != kNoLeaderEpoch && frame.base_offset == witnessed_.epoch_start;
   }
-  // No batch follows the last one, so a raised epoch there would look like another history.
-  bool is_raised_last_batch(const BatchFrame& frame) const {
-    return witnessed_.last_epoch != kNoLeaderEpoch && frame.next_offset() == witnessed_.end &&
-           frame.leader_epoch > witnessed_.last_epoch;
+  // No batch follows the last one, so a wrong epoch there would look like another history.
+  bool is_wrong_last_batch(const BatchFrame& frame) const {
+    if (witnessed_.last_epoch == kNoLeaderEpoch || frame.leader_epoch.value < 0 ||
+        frame.next_offset() != witnessed_.end)
+      return false;
+    return frame.leader_epoch > witnessed_.last_epoch ||
+           (frame.leader_epoch < witnessed_.last_epoch && begins_last_epoch(frame));
   }
 
  private:

@@ -339,7 +339,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
               (end.next >= durable_end && (ranges.empty() || ranges.back().end_byte < batch.position)) ||
               (end.next >= contiguous_from_ && batch.frame.base_offset != end.next);
     if (stopped) return;
-    stopped = is_last && evidence.is_raised_last_batch(batch.frame);
+    stopped = is_last && evidence.is_wrong_last_batch(batch.frame);
     if (stopped) {
       tail = {batch.frame.base_offset, known_end_,   segment.base,
               batch.position,          segment.size, std::string(kWrongLeaderEpoch)};

@@ -101,6 +101,16 @@ TEST(LogRepairTest, ALoweredEpochDoesNotMoveTheWitnessedStartOfTheLastOne) {
   h.expect_whole();
 }
 
+TEST(LogRepairTest, TheOnlyBatchOfTheLastEpochIsRemovedIfItsEpochIsLower) {
+  HarmedLog h(false, 20);
+  ASSERT_TRUE(h.detached([&](Log& log) { return log.truncate_to(h.batches[30].base, h.now); }));
+  ASSERT_TRUE(h.follow(h.batches[30].bytes));
+  h.how.witnessed = extent_of(*h.log);
+  h.flip(30, 15);
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(h.log->log_end(), h.batches[30].base);
+}
+
 TEST(LogRepairTest, TheWitnessDoesNotVouchForATailOfAnotherEpoch) {
   HarmedLog h(false, 20);
   h.how.witnessed = extent_of(*h.log);
