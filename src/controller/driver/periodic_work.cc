@@ -138,7 +138,7 @@ void PeriodicWork::complete_reassignments() {
   for (; next != all.end() && some.size() < limit; ++next) some.push_back(next->first);
   last_reviewed_ = next == all.end() ? std::nullopt : std::optional(some.back());
   if (!term_.apply_own(plan_reassignment_completions(term_.view(), some), {Operation::kReassignment},
-                       "a configuration change, a repair or a new active controller"))
+                       "a replica's heartbeat, a configuration change, a repair or a new active controller"))
     completion_failed_ = true;
   completing_ = last_reviewed_ || review_again_;
   if (completing_) go_on(&PeriodicWork::complete_reassignments);
