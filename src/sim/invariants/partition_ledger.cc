@@ -448,7 +448,10 @@ void PartitionLedger::registered(const PartitionRegistration& registration) {
     if (!registration.is_reassigning() && registration_->is_reassigning()) rare_.met("a reassignment ended");
   }
   for (auto& [broker, sight] : replicas_) {
-    if (!registration.replicas.contains(broker)) sight.may_be_deleted = true;
+    // One image can hold both the removal of a replica and its return, which its broker may get one by one.
+    const bool has_returned = registration.adding_replicas.contains(broker) && registration_ &&
+                              !registration_->adding_replicas.contains(broker);
+    if (!registration.replicas.contains(broker) || has_returned) sight.may_be_deleted = true;
     if (registration.isr.contains(broker) && !sight.outdated) sight.may_be_deleted = false;
   }
   registration_ = registration;
