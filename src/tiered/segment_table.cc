@@ -47,10 +47,13 @@ Offset SegmentTable::covered_until(Lineage lineage, Offset from) const {
 }
 
 Offset SegmentTable::stored_until(Lineage lineage, Offset from) const {
+  Offset end = from;
   for (const RemoteSegment* segment = find(lineage, from); segment && !segment->lost;
-       segment = find(lineage, from))
+       segment = find(lineage, from)) {
     from = segment->agrees_until(lineage, from);
-  return from;
+    if (from == segment->next_offset()) end = from;
+  }
+  return end;
 }
 
 bool SegmentTable::covers(const RemoteSegment& segment) const {

@@ -28,7 +28,7 @@ class SegmentTable {
   const RemoteSegment* find(Lineage lineage, Offset offset) const;
   // The first offset from `from` on that no finished segment has in this lineage. Linear in the segments that it passes.
   Offset covered_until(Lineage lineage, Offset from) const;
-  // The same without lost segments.
+  // The same without lost segments, and without last ones whose end was discarded: a restore needs a segment's end state.
   Offset stored_until(Lineage lineage, Offset from) const;
   // True if finished segments that are not lost have all records of `segment`.
   bool covers(const RemoteSegment& segment) const;

@@ -54,6 +54,19 @@ TEST(SegmentTableTest, ACommonEpochCoversTheOffsetsBeforeIt) {
   EXPECT_EQ(table.covered_until(lineage({{0, 0}, {3, 10}}), Offset(0)), Offset(3));
 }
 
+TEST(SegmentTableTest, ALastSegmentWithADiscardedEndDoesNotCountAsStored) {
+  const auto former = lineage({{0, 0}}), ours = lineage({{0, 0}, {2, 17}});
+  for (const RemoteSegment& later : {segment(3, 0, 16, ours), segment(3, 17, 25, ours)}) {
+    SegmentTable table;
+    table.put(segment(1, 0, 11, former));
+    table.put(segment(2, 12, 19, former));
+    EXPECT_EQ(table.covered_until(ours, Offset(0)), Offset(17));
+    EXPECT_EQ(table.stored_until(ours, Offset(0)), Offset(12));
+    table.put(later);
+    EXPECT_EQ(table.stored_until(ours, Offset(0)), later.next_offset());
+  }
+}
+
 TEST(CatalogStateTest, StatesOnlyAdvance) {
   const NamedPartition partition{"t", {}};
   CatalogState state;

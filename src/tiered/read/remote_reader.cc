@@ -245,7 +245,8 @@ Offset RemoteReader::confirmed_end(const TopicPartition& partition, const ports:
     confirmed_.track({*topic, partition}, lineage, local_start);
     started_->disputes.examine({*topic, partition}, lineage, local_start);
   }));
-  return confirmed_.table(partition).covered_until(lineage, local_start);
+  return std::min(confirmed_.table(partition).covered_until(lineage, local_start),
+                  published(partition).value_or(SegmentTable()).stored_until(lineage, local_start));
 }
 
 void RemoteReader::recheck(io::Lane& from, Recheck request, RecheckDone done) {

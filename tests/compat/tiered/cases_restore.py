@@ -175,3 +175,29 @@ def commits_are_stored_after_a_repeated_restore(context):
     restore(node, "t", "--yes")
     counts = [len(lines(node, "t", "--group", "g", "--exit")) for _ in range(3)]
     assert (counts, committed(node, "g", "t", 1)) == ([10, 0, 0], {0: 10})
+
+
+@case()
+def restore_has_the_records_before_an_unclean_election_inside_a_segment(context):
+    cluster = tiered_cluster(context, 3).start()
+    one, two, three = cluster.brokers.values()
+    create_on(one, "t", [2, 3], configs=TIERED | {"unclean.leader.election.enable": "true"})
+    cluster.in_sync("t", 2)
+    write(two, "t", 0, 15)
+    wait_until_remote(two, "t", 10)
+    three.stop()
+    write(two, "t", 115, 125)  # these are discarded
+    wait_until_remote(two, "t", 20)
+    two.stop()
+    three.start()
+    cluster.wait_for("t", lambda p: p["leader_id"] == 3, "the unclean election")
+    moldau(three, "config", "alter", "topic", "t", "--set", "local.retention.ms=1")
+    wait_until_remote(three, "t", 15)
+    lose_all_disks(cluster)
+    cluster.start()
+    assert ranges(restore(one, "t", "--yes")[0]) == [(0, 15)]
+    leader = cluster.brokers[cluster.in_sync("t", 2)[0]["leader_id"]]
+    assert listed(leader, "t", LATEST) == 15
+    write(leader, "t", 15, 30)
+    wait_until_remote(leader, "t", 20)
+    check_records(leader, "t", 0, 30)
