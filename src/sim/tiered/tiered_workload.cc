@@ -118,7 +118,12 @@ class TieredWorkload final : public Workload {
     const S3Bucket& bucket = server_.bucket;
     std::set<std::string> suspects;
     for (const auto& [key, object] : bucket.objects) suspects.insert(key);
-    if (cluster_.plan().recovery &&
+    // Only a broker that has seen a topic in this history of the metadata deletes its objects.
+    const bool lacks_proof =
+        cluster_.plan().recovery || std::ranges::all_of(cluster_.nodes(), [](const ClusterWorld::Node& node) {
+          return !node.is_broker || node.has_lost_disk;
+        });
+    if (lacks_proof &&
         std::erase_if(suspects, [&](const std::string& key) { return !is_of_existing_topic(key); }) > 0)
       allow(cluster_.rare(), Allowance::kUnprovenDeletion);
     const auto uploads = bucket.uploads;
@@ -127,7 +132,7 @@ class TieredWorkload final : public Workload {
         return !bucket.objects.contains(key) || tier_.is_needed(key);
       });
       for (const auto& [id, upload] : uploads)
-        if (bucket.uploads.contains(id) && (!cluster_.plan().recovery || is_of_existing_topic(upload.key)))
+        if (bucket.uploads.contains(id) && (!lacks_proof || is_of_existing_topic(upload.key)))
           return "a multipart upload of " + upload.key;
       return suspects.empty() ? "" : *suspects.begin();
     });
