@@ -9,6 +9,7 @@ namespace moldau {
 namespace {
 
 constexpr int64_t kSectorBytes = 512;
+constexpr size_t kMaxNoted = 8;  // reasons and headers: only the first of a range is kept
 constexpr int32_t kMaxPlausibleStep =
     64;  // of the epoch; below it, a later batch may be the one that was lowered
 
@@ -55,11 +56,13 @@ void BatchJudge::add(const ScannedBatch& batch) {
 }
 
 void BatchJudge::add_bad_bytes(int64_t position, std::string_view reason) {
-  if (reasons_.size() < 8) reasons_.emplace_back(position, reason);  // only the first of a range is shown
+  if (reasons_.size() < kMaxNoted) reasons_.emplace_back(position, reason);
 }
 
 void BatchJudge::add_damaged(const BatchFrame& frame, int64_t position) {
   if (frame.magic != kMagic2 || !may_follow(frame)) return;
+  if (damaged_headers_.size() < kMaxNoted)
+    damaged_headers_.emplace_back(position, OffsetAndEpoch{frame.base_offset, frame.leader_epoch});
   damaged_base_ = frame.base_offset;
   damaged_end_position_ = position + frame.size;
   if (waiting_.empty() || waiting_.back().end_position() != position) return;
@@ -203,6 +206,9 @@ void BatchJudge::close_range(Offset end, int64_t end_byte) {
   for (const auto& [position, reason] : reasons_)
     if (has_bytes && position == position_) range.reason = reason;
   std::erase_if(reasons_, [&](const auto& reason) { return reason.first < end_byte; });
+  for (const auto& [position, header] : damaged_headers_)
+    if (has_bytes && position == position_) range.first_header = header;
+  std::erase_if(damaged_headers_, [&](const auto& header) { return header.first < end_byte; });
   Offset known_first = end, known_end = next_;
   for (const DamagedRange& known : rules_.known) {
     if (known.first >= end || known.end <= next_) continue;

@@ -59,6 +59,7 @@ class BatchJudge {
   Visitor visitor_;
   std::deque<ScannedBatch> waiting_;  // for their successors
   std::vector<std::pair<int64_t, std::string_view>> reasons_;
+  std::vector<std::pair<int64_t, OffsetAndEpoch>> damaged_headers_;  // by position
   std::vector<DamagedRange> ranges_;
   Offset next_;
   int64_t position_;

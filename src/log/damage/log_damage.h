@@ -27,6 +27,8 @@ struct DamagedRange {
   int64_t begin_byte = 0;
   int64_t end_byte = 0;  // equal to begin_byte: the bytes are gone
   std::string reason;    // such as "the checksum is wrong"
+  // The base offset and leader epoch in the header of its first batch, if that can still be read.
+  std::optional<OffsetAndEpoch> first_header = std::nullopt;
   bool operator==(const DamagedRange&) const = default;
 };
 

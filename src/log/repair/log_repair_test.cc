@@ -132,6 +132,16 @@ TEST(LogRepairTest, ABadHeaderAtACleanStartHidesNoSegmentFromASearchByTime) {
   EXPECT_EQ(h.find(5360).value().value().offset, h.batches[35].base);
 }
 
+TEST(LogRepairTest, ARangeHasTheHeaderOfItsFirstBatchIfThatCanBeRead) {
+  HarmedLog h;
+  h.flip(14), h.flip(15), h.flip(25, 16, 4);
+  h.scrub();
+  const auto ranges = h.log->damage().ranges();
+  ASSERT_EQ(ranges.size(), 2U);
+  EXPECT_EQ(ranges[0].first_header, (OffsetAndEpoch{h.batches[14].base, LeaderEpoch(1)}));
+  EXPECT_FALSE(ranges[1].first_header);
+}
+
 TEST(LogRepairTest, ReadersStopBeforeDamage) {
   HarmedLog h;
   h.flip(14);

@@ -37,6 +37,11 @@ bool has_own_lineage(const RepairTarget& target, const RepairSource& source, con
   // The damage may hide the next epoch's start, or a whole epoch before it. A deposed leader has other records there.
   const bool may_be_guess =
       precedes_epoch && (next->start >= target.range.end - 1 || own < LeaderEpoch(next->epoch.value - 1));
+  // Then the damaged batch's own header decides. After a power loss, no high watermark or ISR may be left to do so.
+  if (may_be_guess && source.serves_repairs && batch.leader_epoch.value >= 0 && own <= batch.leader_epoch &&
+      batch.leader_epoch < next->epoch &&
+      target.range.first_header == OffsetAndEpoch{batch.base_offset, batch.leader_epoch})
+    return true;
   if (own == batch.leader_epoch)
     return !may_be_guess || source.in_sync || batch.last_offset < copy.high_watermark;
   // Both logs followed the next epoch's leader, so they agree on its earlier batches.

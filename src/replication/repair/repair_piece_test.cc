@@ -89,6 +89,18 @@ TEST_F(RepairPieceTest, EarlierEpochsOfAnOutOfSyncCopyMustBeCommittedWhereAnEpoc
   }
 }
 
+TEST_F(RepairPieceTest, TheDamagedHeaderVouchesOnlyForItsOwnBatch) {
+  epochs_.assign(LeaderEpoch(5), target_.range.end);
+  source_.in_sync = source_.both_in_sync = false;
+  copy_.high_watermark = Offset(0);
+  for (const int32_t epoch : {3, 4}) {
+    range_.first_header = {Offset(10), LeaderEpoch(epoch)};
+    EXPECT_EQ(plan(batches({10, 11, 12}, {}, epoch)).end, Offset(11));
+    range_.first_header = {Offset(10), LeaderEpoch(5)};
+    EXPECT_EQ(plan(batches({10, 11, 12}, {}, epoch)).verdict, Verdict::kUnusable);
+  }
+}
+
 TEST_F(RepairPieceTest, AWholeEpochMayBeHiddenBeforeAKnownStart) {
   epochs_.assign(LeaderEpoch(5), Offset(11));
   source_.in_sync = source_.both_in_sync = false;
