@@ -589,7 +589,7 @@ TEST_F(RemoteReaderTest, TheNextUploadTellsADisputedSegmentFromADiscardedOne) {
         {.start = 10, .lineage = {{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(2), Offset(uploaders_start)}}});
     const bool discarded = uploaders_start == 6;
     EXPECT_EQ(read(6).state, discarded ? State::kPending : State::kRead);
-    EXPECT_EQ(confirmed_end(), Offset(discarded ? 6 : 40));
+    EXPECT_EQ(confirmed_end(), Offset(discarded ? 0 : 40));
   }
 }
 
