@@ -408,8 +408,8 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
     BatchFrame frame = batch.frame;
-    frame.leader_epoch = evidence.epoch_of(frame);
-    if (frame.leader_epoch != batch.frame.leader_epoch && evidence.begins_last_epoch(frame))
+    frame.leader_epoch = evidence.epoch_of(frame, *log_.epochs);
+    if (frame.leader_epoch != batch.frame.leader_epoch && evidence.adjoins_last_change(frame))
       log_.damage.suspect(segment.base);
     take_epoch(frame);
     // The earlier process may have seen a sync of these bytes fail (S4).

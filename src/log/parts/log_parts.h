@@ -41,7 +41,7 @@ struct LogParts {
     while (!entries.empty() && entries.back().start >= segments.end())
       entries = entries.first(entries.size() - 1);
     const EpochEntry last = entries.empty() ? EpochEntry{kNoLeaderEpoch, Offset(-1)} : entries.back();
-    return {segments.end(), last.epoch, segments.bytes(), last.start};
+    return {segments.end(), last.epoch, segments.bytes(), last.start, entries.size() > 1};
   }
   void note_extent() { files.witness().note(extent()); }  // after each change of the log end or the size
   ManifestUpdate manifest_update() const {

@@ -88,16 +88,28 @@ TEST(LogRepairTest, OnlyAWholeWitnessExposesARaisedEpochOfTheLastBatch) {
   }
 }
 
-TEST(LogRepairTest, ALoweredEpochDoesNotMoveTheWitnessedStartOfTheLastOne) {
+TEST(LogRepairTest, AFlippedEpochDoesNotMoveTheWitnessedStartOfTheLastOne) {
+  for (const size_t batch : {29U, 30U}) {
+    HarmedLog h(false, 20);
+    h.how.witnessed = extent_of(*h.log);
+    h.flip(batch, 15);  // between 2 and 3
+    ASSERT_TRUE(h.open());
+    EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
+    EXPECT_FALSE(h.log->damage().suspects().empty());
+    h.scrub();
+    ASSERT_EQ(h.ranges(), h.span(batch, batch));
+    ASSERT_TRUE(h.restore());
+    h.expect_whole();
+  }
+}
+
+TEST(LogRepairTest, AWitnessedLogStartIsNoChangeOfTheEpoch) {
   HarmedLog h(false, 20);
   h.how.witnessed = extent_of(*h.log);
-  h.flip(30, 15);  // from 3 to 2
+  h.how.witnessed.epoch_start = h.batches[31].base;
+  h.how.witnessed.has_earlier_epoch = false;
   ASSERT_TRUE(h.open());
   EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
-  EXPECT_FALSE(h.log->damage().suspects().empty());
-  h.scrub();
-  ASSERT_EQ(h.ranges(), h.span(30, 30));
-  ASSERT_TRUE(h.restore());
   h.expect_whole();
 }
 
@@ -309,7 +321,8 @@ TEST(LogRepairTest, TheWitnessKeepsTheStartOfTheLastEpoch) {
   const auto words = std::make_shared<std::array<int64_t, WitnessSlot::kWords>>();
   WitnessSlot slot({words, words->data()});
   for (const int64_t start : {-1L, 0L, 7L, (1L << 30) - 1, (1L << 40) + 5}) {
-    slot.note({Offset(start + 9), LeaderEpoch(4), 100, Offset(start)});
+    slot.note({Offset(start + 9), LeaderEpoch(4), 100, Offset(start), start > 7});
+    EXPECT_EQ(slot.extent().has_earlier_epoch, start > 7);
     EXPECT_EQ(slot.extent().epoch_start, Offset(start));
     EXPECT_EQ(slot.extent().last_epoch, LeaderEpoch(4));
   }

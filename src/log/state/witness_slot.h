@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <utility>
 
@@ -17,6 +18,7 @@ struct LogExtent {
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the record before `end`, if known
   int64_t bytes = 0;                        // the segments have at least this many
   Offset epoch_start{-1};  // of last_epoch, if known. A slot returns a later offset of a very long epoch
+  bool has_earlier_epoch = false;  // if not, epoch_start may only be the log start offset
 };
 
 class WitnessSlot {
@@ -35,7 +37,8 @@ class WitnessSlot {
     store(kEnd, extent.end.value);
     // One store, so that the start belongs to the epoch. Release 0.3 reads only the lower half.
     const int64_t start = extent.epoch_start.value < 0 ? 0 : (extent.epoch_start.value % kStartCycle) + 1;
-    store(kLastEpoch, (start << 32) | static_cast<uint32_t>(extent.last_epoch.value));
+    store(kLastEpoch, ((extent.has_earlier_epoch ? -start : start) << 32) |
+                          static_cast<uint32_t>(extent.last_epoch.value));
     store(kBytes, extent.bytes);
     if (words_ && extent.end.value < load(kHighWatermark)) note_high_watermark(extent.end);
   }
@@ -47,9 +50,10 @@ class WitnessSlot {
   }
   PartitionId partition() const { return PartitionId(static_cast<int32_t>(load(kPartition))); }
   LogExtent extent() const {
-    const int64_t end = load(kEnd), start = (load(kLastEpoch) >> 32) - 1;
+    const int64_t end = load(kEnd), start = std::abs(load(kLastEpoch) >> 32) - 1;
     return {Offset(end), LeaderEpoch(static_cast<int32_t>(load(kLastEpoch))), load(kBytes),
-            Offset(start < 0 || start >= end ? -1 : end - 1 - ((end - 1 - start) % kStartCycle))};
+            Offset(start < 0 || start >= end ? -1 : end - 1 - ((end - 1 - start) % kStartCycle)),
+            load(kLastEpoch) < 0};
   }
   Offset high_watermark() const { return std::min(Offset(load(kHighWatermark)), Offset(load(kEnd))); }
   bool has_failed() const { return load(kFailed) != 0; }
