@@ -35,13 +35,14 @@ struct Wish {
   ReplicaList elr;
 };
 
-// C5. An added replica has just copied the whole log, so it needs no report.
+// C5. An added replica that joins the ISR with this change has just copied the whole log, so it needs no report.
 bool may_remove_last_copy(const PartitionTarget& target, const ReplicaAssignment& a,
                           const ReplicaList& staying) {
   return std::ranges::any_of(a.removing.raw(), [](int32_t id) { return id >= 0; }) &&
          std::ranges::all_of(staying.raw(), [&](int32_t number) {
            const BrokerId id(number);
-           return a.adding.contains(id) ? target.damaged(id) : target.may_be_damaged(id);
+           const bool joins = a.adding.contains(id) && !target.partition.isr.contains(id);
+           return joins ? target.damaged(id) : target.may_be_damaged(id);
          });
 }
 

@@ -133,11 +133,8 @@ def a_reassignment_keeps_the_last_intact_copy_until_the_repair(context):
     assert stored(first) == intact
 
 
-@case()
-def a_reassignment_to_a_dead_member_of_the_isr_keeps_the_other_copy(context):
-    cluster = Cluster(context, ["moldau"] * 2, overrides={"broker.crash.detection.enable": "false"}).start()
-    intact = fill(cluster, [1, 2])
-    first, second = cluster.brokers.values()
+def move_to_dead_broker(cluster, intact):
+    first, second = cluster.brokers[1], cluster.brokers[2]
     second.kill9()
     first_segment(second).unlink()
     reassign(cluster, "t", [2])
@@ -145,6 +142,22 @@ def a_reassignment_to_a_dead_member_of_the_isr_keeps_the_other_copy(context):
     second.start()
     cluster.wait_for("t", lambda p: p["replica_nodes"] == [2], "the end of the reassignment")
     assert stored(second) == intact
+
+
+@case()
+def a_reassignment_to_a_dead_member_of_the_isr_keeps_the_other_copy(context):
+    cluster = Cluster(context, ["moldau"] * 2, overrides={"broker.crash.detection.enable": "false"}).start()
+    move_to_dead_broker(cluster, fill(cluster, [1, 2]))
+
+
+@case()
+def a_new_target_with_only_a_dead_added_replica_keeps_the_other_copy(context):
+    cluster = Cluster(context, ["moldau"] * 3, overrides={"broker.crash.detection.enable": "false"}).start()
+    intact = fill(cluster, [1])
+    cluster.brokers[3].stop()
+    reassign(cluster, "t", [2, 3])
+    cluster.in_sync("t", 2)
+    move_to_dead_broker(cluster, intact)
 
 
 @case(full=True)
