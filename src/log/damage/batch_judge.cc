@@ -59,10 +59,12 @@ void BatchJudge::add_bad_bytes(int64_t position, std::string_view reason) {
   if (reasons_.size() < kMaxNoted) reasons_.emplace_back(position, reason);
 }
 
-void BatchJudge::add_damaged(const BatchFrame& frame, int64_t position) {
+void BatchJudge::add_damaged(const BatchFrame& frame, int64_t position, uint32_t stored_crc,
+                             std::optional<uint32_t> computed_crc) {
   if (frame.magic != kMagic2 || !may_follow(frame)) return;
   if (damaged_headers_.size() < kMaxNoted)
-    damaged_headers_.emplace_back(position, OffsetAndEpoch{frame.base_offset, frame.leader_epoch});
+    damaged_headers_.emplace_back(
+        position, DamagedHeader{{frame.base_offset, frame.leader_epoch}, stored_crc, computed_crc});
   damaged_base_ = frame.base_offset;
   damaged_end_position_ = position + frame.size;
   if (waiting_.empty() || waiting_.back().end_position() != position) return;

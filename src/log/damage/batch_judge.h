@@ -37,7 +37,8 @@ class BatchJudge {
   void add(const ScannedBatch& batch);
   void add_bad_bytes(int64_t position, std::string_view reason);
   // The header of a batch whose checksum is wrong. In a compacted log, it may be all that shows a neighbour's moved offset.
-  void add_damaged(const BatchFrame& frame, int64_t position);
+  void add_damaged(const BatchFrame& frame, int64_t position, uint32_t stored_crc = 0,
+                   std::optional<uint32_t> computed_crc = std::nullopt);
   // The batches end here. With an unknown end offset, a last range is empty.
   void finish(int64_t position);
 
@@ -59,7 +60,7 @@ class BatchJudge {
   Visitor visitor_;
   std::deque<ScannedBatch> waiting_;  // for their successors
   std::vector<std::pair<int64_t, std::string_view>> reasons_;
-  std::vector<std::pair<int64_t, OffsetAndEpoch>> damaged_headers_;  // by position
+  std::vector<std::pair<int64_t, DamagedHeader>> damaged_headers_;  // by position
   std::vector<DamagedRange> ranges_;
   Offset next_;
   int64_t position_;

@@ -20,15 +20,26 @@ namespace moldau {
 
 inline constexpr Offset kBeyondAnyOffset{INT64_MAX};
 
+// What a damaged batch still shows of itself. Any field may be the damaged one.
+struct DamagedHeader {
+  OffsetAndEpoch base;
+  uint32_t stored_crc = 0;
+  std::optional<uint32_t> computed_crc = std::nullopt;
+
+  bool matches(OffsetAndEpoch other, uint32_t crc) const {
+    return other == base && (crc == stored_crc || crc == computed_crc);
+  }
+  bool operator==(const DamagedHeader&) const = default;
+};
+
 struct DamagedRange {
   Offset first{0};  // may be below the log start offset
   Offset end{0};    // exclusive. Equal to `first`: stray bytes that hide no record
   Offset segment{0};
   int64_t begin_byte = 0;
-  int64_t end_byte = 0;  // equal to begin_byte: the bytes are gone
-  std::string reason;    // such as "the checksum is wrong"
-  // The base offset and leader epoch in the header of its first batch, if that can still be read.
-  std::optional<OffsetAndEpoch> first_header = std::nullopt;
+  int64_t end_byte = 0;                                      // equal to begin_byte: the bytes are gone
+  std::string reason;                                        // such as "the checksum is wrong"
+  std::optional<DamagedHeader> first_header = std::nullopt;  // if it can still be read
   bool operator==(const DamagedRange&) const = default;
 };
 

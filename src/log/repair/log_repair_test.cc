@@ -146,11 +146,16 @@ TEST(LogRepairTest, ABadHeaderAtACleanStartHidesNoSegmentFromASearchByTime) {
 
 TEST(LogRepairTest, ARangeHasTheHeaderOfItsFirstBatchIfThatCanBeRead) {
   HarmedLog h;
-  h.flip(14), h.flip(15), h.flip(25, 16, 4);
+  h.flip(14), h.flip(15), h.flip(25, 16, 4), h.flip(35, 18);  // byte 18 is in the checksum
   h.scrub();
   const auto ranges = h.log->damage().ranges();
-  ASSERT_EQ(ranges.size(), 2U);
-  EXPECT_EQ(ranges[0].first_header, (OffsetAndEpoch{h.batches[14].base, LeaderEpoch(1)}));
+  ASSERT_EQ(ranges.size(), 3U);
+  const auto identifies = [](const DamagedRange& range, const auto& batch) {
+    return range.first_header &&
+           range.first_header->matches({batch.base, batch.epoch}, BatchHeader(batch.bytes.data()).crc());
+  };
+  EXPECT_TRUE(identifies(ranges[0], h.batches[14]));
+  EXPECT_TRUE(identifies(ranges[2], h.batches[35]));
   EXPECT_FALSE(ranges[1].first_header);
 }
 

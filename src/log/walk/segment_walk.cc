@@ -91,6 +91,7 @@ io::IoResult<bool> SegmentWalk::sum_matches(int8_t magic, int64_t position, int6
     at += std::ssize(part);
   }
   if (bad_ && crc != stored) search_budget_ -= end - position;
+  computed_crc_ = crc;
   return crc == stored;
 }
 
@@ -183,6 +184,7 @@ io::IoResult<int64_t> SegmentWalk::end_by_sum() {
 }
 
 io::IoStatus SegmentWalk::step() {
+  computed_crc_.reset();
   TRY_ASSIGN(const std::string_view problem, take_batch());
   if (problem.empty()) return {};
   judge_.add_bad_bytes(position_, problem);
@@ -193,8 +195,8 @@ io::IoStatus SegmentWalk::step() {
   BadBatch bad{.position = position_};
   TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
   if (const auto frame = parse_batch_frame(head)) {
-    judge_.add_damaged(*frame, position_);
     bad.crc = stored_sum(*frame, head), bad.magic = frame->magic;
+    judge_.add_damaged(*frame, position_, bad.crc, computed_crc_);
     TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
     if (lands) bad.end = position_ + frame->size;
   }

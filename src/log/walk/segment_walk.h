@@ -57,9 +57,10 @@ class SegmentWalk {
   int64_t to_;
   int64_t limit_ = INT64_MAX;
   int64_t block_bytes_ = 256 << 10;
-  int64_t search_budget_;        // bytes of checksums that may turn out wrong
-  int64_t end_budget_;           // bytes that end_by_sum() may still read
-  std::optional<BadBatch> bad_;  // set: searching for the next batch
+  int64_t search_budget_;                 // bytes of checksums that may turn out wrong
+  int64_t end_budget_;                    // bytes that end_by_sum() may still read
+  std::optional<BadBatch> bad_;           // set: searching for the next batch
+  std::optional<uint32_t> computed_crc_;  // by the last sum_matches() of this step
   std::unique_ptr<uint8_t[]> block_;
   int64_t block_begin_ = 0, block_end_ = 0;
   MutableBytes copy_;

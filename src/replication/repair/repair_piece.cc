@@ -29,7 +29,7 @@ struct CopiedRun {
 };
 
 bool has_own_lineage(const RepairTarget& target, const RepairSource& source, const FetchedCopy& copy,
-                     const BatchFrame& batch) {
+                     const BatchFrame& batch, Bytes bytes) {
   const auto own = target.epochs.epoch_for_offset(batch.last_offset);
   const auto entries = target.epochs.entries();
   const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
@@ -39,8 +39,9 @@ bool has_own_lineage(const RepairTarget& target, const RepairSource& source, con
       precedes_epoch && (next->start >= target.range.end - 1 || own < LeaderEpoch(next->epoch.value - 1));
   // Then the damaged batch's own header decides. After a power loss, no high watermark or ISR may be left to do so.
   if (may_be_guess && source.serves_repairs && batch.leader_epoch.value >= 0 && own <= batch.leader_epoch &&
-      batch.leader_epoch < next->epoch &&
-      target.range.first_header == OffsetAndEpoch{batch.base_offset, batch.leader_epoch})
+      batch.leader_epoch < next->epoch && target.range.first_header &&
+      target.range.first_header->matches({batch.base_offset, batch.leader_epoch},
+                                         BatchHeader(bytes.data()).crc()))
     return true;
   if (own == batch.leader_epoch)
     return !may_be_guess || source.in_sync || batch.last_offset < copy.high_watermark;
@@ -86,7 +87,7 @@ CopiedRun read_copied_run(const RepairTarget& target, const RepairSource& source
       if (const auto next = parse_batch_frame(rest)) run.intact_from = next->base_offset;
       break;
     }
-    if (!has_own_lineage(target, source, copy, *frame)) {
+    if (!has_own_lineage(target, source, copy, *frame, bytes)) {
       run.stopped_by = "it has another leader epoch";
       break;
     }

@@ -1,7 +1,8 @@
 // Decides which part of another replica's response may replace damaged offsets (docs/internals/repair.md). Pure.
 //
 // Invariants
-//   SameLineage     a batch is taken only if it has this log's leader epoch at its offset, or both replicas know it as committed
+//   SameLineage     a batch is taken only if it has this log's leader epoch at its offset, or both replicas know it as committed.
+//                   Where the damage hides the epoch, the damaged batch's header may identify it
 //   NoResurrection  a copy that was compacted differently is taken only under coordinated compaction, and without aborted records
 #pragma once
 #include <string>

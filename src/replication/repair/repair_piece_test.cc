@@ -94,10 +94,14 @@ TEST_F(RepairPieceTest, TheDamagedHeaderVouchesOnlyForItsOwnBatch) {
   source_.in_sync = source_.both_in_sync = false;
   copy_.high_watermark = Offset(0);
   for (const int32_t epoch : {3, 4}) {
-    range_.first_header = {Offset(10), LeaderEpoch(epoch)};
-    EXPECT_EQ(plan(batches({10, 11, 12}, {}, epoch)).end, Offset(11));
-    range_.first_header = {Offset(10), LeaderEpoch(5)};
-    EXPECT_EQ(plan(batches({10, 11, 12}, {}, epoch)).verdict, Verdict::kUnusable);
+    const std::string copy = batches({10, 11, 12}, {}, epoch);
+    const uint32_t crc = BatchHeader(as_bytes(copy).data()).crc();
+    range_.first_header = {{Offset(10), LeaderEpoch(epoch)}, crc};
+    EXPECT_EQ(plan(copy).end, Offset(11));
+    range_.first_header = {{Offset(10), LeaderEpoch(5)}, crc};
+    EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
+    range_.first_header = {{Offset(10), LeaderEpoch(epoch)}, crc + 1, crc + 2};
+    EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
   }
 }
 
