@@ -262,7 +262,8 @@ io::IoStatus LogRepair::swap_in(const DamagedRange& range, const Patch& patch, c
   int64_t shift = 0;
   for (const DamagedRange& old : damage_.in_segment(segment.base)) {
     const auto keep = [&](Offset first, Offset end, int64_t begin_byte, int64_t end_byte) {
-      left.push_back({first, end, old.segment, begin_byte + shift, end_byte + shift, old.reason});
+      left.push_back({first, end, old.segment, begin_byte + shift, end_byte + shift, old.reason,
+                      first == old.first ? old.first_header : std::nullopt});
     };
     if (old != range) {
       keep(old.first, old.end, old.begin_byte, old.end_byte);

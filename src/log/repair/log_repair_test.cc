@@ -159,6 +159,15 @@ TEST(LogRepairTest, ARangeHasTheHeaderOfItsFirstBatchIfThatCanBeRead) {
   EXPECT_FALSE(ranges[1].first_header);
 }
 
+TEST(LogRepairTest, ARepairKeepsTheHeadersOfTheOtherRanges) {
+  HarmedLog h(true, 20);
+  h.flip(4), h.flip(14);
+  h.scrub();
+  ASSERT_TRUE(h.restore(4, 4));
+  ASSERT_EQ(h.ranges(), h.span(14, 14));
+  EXPECT_TRUE(h.log->damage().ranges()[0].first_header);
+}
+
 TEST(LogRepairTest, ReadersStopBeforeDamage) {
   HarmedLog h;
   h.flip(14);
