@@ -37,7 +37,7 @@ void Partition::abandon_waits() {
 // The flush that was meant for some records may have failed, so every flush counts for all of them.
 void Partition::on_flushed(const Status& status) {
   if (!status) {
-    host_->logger.limited(io::Level::kError, "log", owner_.name() + ": " + status.error().message);
+    host_->logger.limited(io::Level::kError, "log", status.error().message);
     if (log().fenced()) return owner_.report_broken(status.error());
   }
   role_.on_synced();
