@@ -12,18 +12,18 @@ class EpochEvidence {
   EpochEvidence(const LeaderEpochs& listed, Offset listed_end, const LogExtent& witnessed)
       : listed_(listed), listed_end_(listed_end), witnessed_(witnessed) {}
 
-  // `recovered` has the epochs of the batches before this one.
-  LeaderEpoch epoch_of(const BatchFrame& frame, const LeaderEpochs& recovered) const {
+  LeaderEpoch epoch_of(const BatchFrame& frame) const {
     if (frame.leader_epoch.value < 0) return frame.leader_epoch;
     if (frame.last_offset < listed_end_)
       return listed_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
-    // Only the batch before the epoch can be raised to it without a fall.
-    if (precedes_last_epoch(frame) && frame.leader_epoch == witnessed_.last_epoch)
-      return recovered.epoch_for_offset(frame.base_offset)
-          .value_or(LeaderEpoch(frame.leader_epoch.value - 1));
+    if (is_raised(frame)) return LeaderEpoch(frame.leader_epoch.value - 1);
     // Only the epoch's first batch can be lowered without a fall. The last batch must show that the file is the witnessed one.
     return begins_last_epoch(frame) && frame.next_offset() < witnessed_.end ? witnessed_.last_epoch
                                                                             : frame.leader_epoch;
+  }
+  // Whether the batch's epoch is wrong and several could be right. `recovered` has the epochs of the batches before it.
+  bool has_unknown_epoch(const BatchFrame& frame, const LeaderEpochs& recovered) const {
+    return is_raised(frame) && recovered.epoch_for_offset(frame.base_offset) != epoch_of(frame);
   }
   bool adjoins_last_change(const BatchFrame& frame) const {
     return precedes_last_epoch(frame) || begins_last_epoch(frame);
@@ -38,6 +38,11 @@ class EpochEvidence {
   }
 
  private:
+  // Only the batch before the last epoch can be raised to it without a fall.
+  bool is_raised(const BatchFrame& frame) const {
+    return frame.leader_epoch.value > 0 && frame.last_offset >= listed_end_ && precedes_last_epoch(frame) &&
+           frame.leader_epoch == witnessed_.last_epoch;
+  }
   bool begins_last_epoch(const BatchFrame& frame) const {
     return witnessed_.last_epoch != kNoLeaderEpoch && frame.base_offset == witnessed_.epoch_start;
   }

@@ -345,6 +345,9 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
               batch.position,          segment.size, std::string(kWrongLeaderEpoch)};
       return;
     }
+    if (evidence.has_unknown_epoch(batch.frame, *log_.epochs))
+      return keep({batch.frame.base_offset, batch.frame.next_offset(), segment.base, batch.position,
+                   batch.end_position(), std::string(kWrongLeaderEpoch)});
     visit(batch);
     end.valid_bytes = batch.end_position(), end.next = batch.frame.next_offset();
     // Not the maximum: a raised epoch must not make all later segments look stale.
@@ -408,7 +411,7 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
     BatchFrame frame = batch.frame;
-    frame.leader_epoch = evidence.epoch_of(frame, *log_.epochs);
+    frame.leader_epoch = evidence.epoch_of(frame);
     if (frame.leader_epoch != batch.frame.leader_epoch && evidence.adjoins_last_change(frame))
       log_.damage.suspect(segment.base);
     take_epoch(frame);

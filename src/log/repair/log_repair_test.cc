@@ -103,6 +103,26 @@ TEST(LogRepairTest, AFlippedEpochDoesNotMoveTheWitnessedStartOfTheLastOne) {
   }
 }
 
+TEST(LogRepairTest, ARaisedBatchThatMayHaveBeenAloneInItsEpochHidesThatEpoch) {
+  HarmedLog h(false, 20);
+  ASSERT_TRUE(h.detached([&](Log& log) { return log.truncate_to(h.batches[30].base, h.now); }));
+  for (size_t batch = 30; batch < 40; ++batch) {
+    if (batch > 30) h.batches[batch].bytes[15] = 7;
+    ASSERT_TRUE(h.follow(h.batches[batch].bytes));
+  }
+  h.batches = test::stored_batches(*h.disk, *h.log);
+  h.how.witnessed = extent_of(*h.log);
+  h.flip(30, 15, 2);  // from 3 to 7
+  ASSERT_TRUE(h.open());
+  ASSERT_EQ(h.ranges(), h.span(30, 30));
+  EXPECT_TRUE(h.log->damage().hides_epochs_before(h.batches[31].base));
+  h.scrub();
+  ASSERT_TRUE(h.restore(30, 30));
+  EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
+  EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(3)).value().end_offset, h.batches[31].base);
+  h.expect_whole();
+}
+
 TEST(LogRepairTest, AWitnessedLogStartIsNoChangeOfTheEpoch) {
   HarmedLog h(false, 20);
   h.how.witnessed = extent_of(*h.log);
