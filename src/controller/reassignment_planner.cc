@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/damage/damage_reports.h"
 #include "controller/partition/partition_changes.h"
 #include "controller/topic_assignment.h"
 #include "metadata/safety_version.h"
@@ -33,6 +34,39 @@ ReplicaList all_but(const ReplicaList& ids, std::span<const int32_t> others) {
 size_t replication_factor(const PartitionRegistration& p) {
   return static_cast<size_t>(std::ranges::count_if(
       p.replicas.raw(), [&](int32_t id) { return !p.removing_replicas.contains(BrokerId(id)); }));
+}
+
+// The in-sync replicas that stay after a cancellation. Empty unless it removes an in-sync or eligible replica.
+ReplicaList relied_on_by_cancellation(const PartitionRegistration& p) {
+  const bool removes_copy = std::ranges::any_of(p.adding_replicas.raw(),
+                                                [&](int32_t id) { return p.is_clean_member(BrokerId(id)); });
+  return removes_copy ? all_but(p.isr, p.adding_replicas.raw()) : ReplicaList{};
+}
+
+bool cancellation_lacks_report(const ControllerView& view, const TopicPartition& which,
+                               const PartitionRegistration& p) {
+  if (!view.damage) return false;
+  const ReplicaList staying = relied_on_by_cancellation(p);
+  const auto damaged = [&](int32_t id) { return view.damage->is_damaged(which, BrokerId(id)); };
+  const auto doubtful = [&](int32_t id) {
+    return view.damage->may_be_damaged(view.image, which, BrokerId(id));
+  };
+  return std::ranges::all_of(staying.raw(), doubtful) && !std::ranges::all_of(staying.raw(), damaged);
+}
+
+// Calls visit(which, partition, replicas) for each partition of the request that exists. No replicas: a cancellation.
+template <class Visit>
+void for_each_requested(const ClusterImage& image, const AlterPartitionReassignmentsRequest& request,
+                        const Visit& visit) {
+  for (const auto& named : request.topics) {
+    const TopicImage* topic = image.topic(named.name);
+    if (!topic) continue;
+    for (const auto& entry : named.partitions) {
+      const PartitionId index(entry.partition_index);
+      if (const PartitionRegistration* p = topic->partition(index))
+        visit(TopicPartition{topic->id, index}, *p, entry.replicas);
+    }
+  }
 }
 
 class Reassignments {
@@ -125,11 +159,17 @@ class Reassignments {
                       std::to_string(index.value) +
                       " because fewer replicas than quorum.required.acks would be in sync.");
     const auto damaged = [&](int32_t id) { return target.damaged(BrokerId(id)); };
-    if (!isr.empty() && isr.size() < p.isr.size() && std::ranges::all_of(isr, damaged))
+    if (!relied_on_by_cancellation(p).empty() && std::ranges::all_of(isr, damaged))
       return fail(ErrorCode::kInvalidReplicaAssignment,
                   "Unable to revert partition assignment for " + topic.name + ":" +
                       std::to_string(index.value) +
                       " until the damaged records of its original replicas are repaired or skipped.");
+    if (cancellation_lacks_report(view_, target.which, p))
+      return fail(ErrorCode::kRequestTimedOut,
+                  "Unable to revert partition assignment for " + topic.name + ":" +
+                      std::to_string(index.value) +
+                      " because its original in-sync replicas have sent no heartbeat since the request. "
+                      "Check their brokers, and try again.");
     if (isr.empty() && p.slack == 0) {  // none of the former replicas is in sync
       if (target.election != Election::kUnclean)
         return fail(ErrorCode::kInvalidReplicaAssignment,
@@ -177,6 +217,27 @@ void list_topic(const TopicImage& topic, const std::vector<int32_t>* indexes, Pl
 Result<Plan<AlterPartitionReassignmentsResponse>> plan_reassignments(
     const ControllerView& view, const AlterPartitionReassignmentsRequest& request) {
   return Reassignments(view, request).plan();
+}
+
+std::set<BrokerId> brokers_relied_on(const ClusterImage& image,
+                                     const AlterPartitionReassignmentsRequest& request) {
+  std::set<BrokerId> brokers;
+  for_each_requested(
+      image, request, [&](const TopicPartition&, const PartitionRegistration& p, const auto& replicas) {
+        if (replicas && all_but(p.replicas, *replicas).empty()) return;
+        for (const int32_t id : replicas ? *replicas : relied_on_by_cancellation(p).to_vector())
+          if (p.replicas.contains(BrokerId(id))) brokers.emplace(id);
+      });
+  return brokers;
+}
+
+bool is_ahead_of_reports(const ControllerView& view, const AlterPartitionReassignmentsRequest& request) {
+  bool ahead = false;
+  for_each_requested(view.image, request,
+                     [&](const TopicPartition& which, const PartitionRegistration& p, const auto& replicas) {
+                       ahead = ahead || (!replicas && cancellation_lacks_report(view, which, p));
+                     });
+  return ahead;
 }
 
 OwnPlan plan_reassignment_completions(const ControllerView& view,

@@ -27,15 +27,8 @@
 namespace moldau {
 namespace {
 
-// A dead broker stays in the ISR until it is fenced. It must not become the reason to delete the other copies.
-auto plan_reassignments_in_term(ControllerTerm& term,
-                                const protocol::AlterPartitionReassignmentsRequest& request) {
-  for (const auto& topic : request.topics)
-    for (const auto& partition : topic.partitions)
-      if (partition.replicas)
-        for (const int32_t id : *partition.replicas) term.damage().await_next(BrokerId(id));
-  return plan_reassignments(term.view(), request);
-}
+// Short, because a broker forwards one request at a time.
+constexpr Duration kMaxWaitForReports = std::chrono::seconds(3);
 
 auto plan_registration_in_term(ControllerTerm& term, io::Logger& logger,
                                const protocol::BrokerRegistrationRequest& request) {
@@ -126,6 +119,26 @@ PlannedCommand plan_as(ports::ControllerCommand& command, const Planner& planner
 
 }  // namespace
 
+void await_reports(ControllerTerm& term, ports::ControllerCommand& command) {
+  if (command.key() != protocol::ApiKey::kAlterPartitionReassignments) return;
+  const auto& request = command.request.message.as<protocol::AlterPartitionReassignmentsRequest>();
+  for (const BrokerId id : brokers_relied_on(term.view().image, request)) term.damage().await_next(id);
+}
+
+bool waits_for_reports(const ControllerView& view, ports::ControllerCommand& command, Duration waited) {
+  if (command.key() == protocol::ApiKey::kElectLeaders) {
+    const auto& request = command.request.message.as<protocol::ElectLeadersRequest>();
+    return waited < std::min<Duration>(kMaxWaitForReports, from_ms(request.timeout_ms / 2)) &&
+           is_ahead_of_reports(view, request);
+  }
+  if (command.key() != protocol::ApiKey::kAlterPartitionReassignments) return false;
+  const auto& request = command.request.message.as<protocol::AlterPartitionReassignmentsRequest>();
+  // Heartbeats may be rarer than usual, and then every cancellation would fail.
+  const Duration limit = std::max(kMaxWaitForReports, view.options.session_timeout / 2);
+  return waited < std::min<Duration>(limit, from_ms(request.timeout_ms / 2)) &&
+         is_ahead_of_reports(view, request);
+}
+
 PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& logger,
                             ports::ControllerCommand& command) {
   using protocol::ApiKey;
@@ -161,7 +174,7 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           command, [&](const auto& request) { return plan_elect_leaders(view, request, term.now()); });
     case ApiKey::kAlterPartitionReassignments:
       return plan_as<protocol::AlterPartitionReassignmentsRequest>(
-          command, [&](const auto& request) { return plan_reassignments_in_term(term, request); });
+          command, [&](const auto& request) { return plan_reassignments(view, request); });
     case ApiKey::kAlterClientQuotas:
       return plan_as<protocol::AlterClientQuotasRequest>(
           command, [&](const auto& request) { return plan_client_quotas(view, request); });

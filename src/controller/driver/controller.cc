@@ -7,7 +7,6 @@
 #include "controller/driver/command_planner.h"
 #include "controller/driver/controller_term.h"
 #include "controller/driver/crash_watch.h"
-#include "controller/election_planner.h"
 #include "controller/state/demoted_brokers.h"
 #include "metadata/bootstrap_records.h"
 #include "protocol/api_info.h"
@@ -18,7 +17,6 @@ namespace moldau {
 namespace {
 
 constexpr Duration kHearAgain = std::chrono::milliseconds(50);
-constexpr Duration kMaxWaitForReports = std::chrono::seconds(3);
 constexpr Duration kRetireWithin = std::chrono::seconds(1);
 
 std::unexpected<Error> not_controller() {
@@ -189,25 +187,22 @@ void Controller::execute(ports::ControllerCommand command) {
         return change_voters<protocol::AddRaftVoterRequest>(std::move(command));
       case protocol::ApiKey::kRemoveRaftVoter:
         return change_voters<protocol::RemoveRaftVoterRequest>(std::move(command));
-      case protocol::ApiKey::kElectLeaders: return elect_when_reported(std::move(command), {});
       default:
         if (term_ && crash_watch_)
           crash_watch_->on_command(command, term_->view().image, term_->view().cluster_id());
-        return operate(std::move(command));
+        if (term_) await_reports(*term_, command);
+        return operate_when_reported(std::move(command), {});
     }
   }));
 }
 
-void Controller::elect_when_reported(ports::ControllerCommand command, Duration waited) {
-  const auto& request = command.request.message.as<protocol::ElectLeadersRequest>();
-  if (!term_ || retiring_ ||
-      waited >= std::min<Duration>(kMaxWaitForReports, from_ms(request.timeout_ms / 2)) ||
-      !is_ahead_of_reports(term_->view(), request))
+void Controller::operate_when_reported(ports::ControllerCommand command, Duration waited) {
+  if (!term_ || retiring_ || !waits_for_reports(term_->view(), command, waited))
     return operate(std::move(command));
-  const auto timer = held_elections_.emplace(held_elections_.end());
+  const auto timer = held_commands_.emplace(held_commands_.end());
   *timer = lane_.after(kHearAgain, [this, timer, waited, command = std::move(command)]() mutable {
-    elect_when_reported(std::move(command), waited + kHearAgain);
-    held_elections_.erase(timer);
+    operate_when_reported(std::move(command), waited + kHearAgain);
+    held_commands_.erase(timer);
   });
 }
 

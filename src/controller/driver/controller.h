@@ -75,8 +75,8 @@ class Controller final : public RaftListener, public ports::ControllerPort {
  private:
   // One pass of the command. It is planned again as long as there is more, and then completed.
   void operate(ports::ControllerCommand command);
-  // Holds an unclean ElectLeaders back while reports that it needs are on their way, for `waited` so far.
-  void elect_when_reported(ports::ControllerCommand command, Duration waited);
+  // Holds the command back while reports that it needs are on their way, for `waited` so far.
+  void operate_when_reported(ports::ControllerCommand command, Duration waited);
   template <class Request>
   void change_voters(ports::ControllerCommand command);
 
@@ -97,7 +97,7 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   io::Timer hint_timer_;
   bool retiring_ = false;
   io::Timer retire_timer_;
-  std::list<io::Timer> held_elections_;
+  std::list<io::Timer> held_commands_;
   std::shared_ptr<ControllerTerm> term_;     // null: not active
   std::unique_ptr<CrashWatch> crash_watch_;  // null: broker.crash.detection.enable is false
   io::Lifetime lifetime_;

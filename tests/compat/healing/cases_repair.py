@@ -11,7 +11,7 @@ from harness.commands import moldau, receive
 from harness.topics import append, create, reassign, reassigned, reassigning
 from harness.waiting import wait_until
 
-KAFKA_STORAGE_ERROR, PREFERRED_LEADER_NOT_AVAILABLE = 56, 80
+REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR, PREFERRED_LEADER_NOT_AVAILABLE = 7, 56, 80
 RECORDS = 30
 COMPACTED = {"cleanup.policy": "compact", "delete.retention.ms": "1", "min.cleanable.dirty.ratio": "0"}
 
@@ -158,6 +158,30 @@ def a_new_target_with_only_a_dead_added_replica_keeps_the_other_copy(context):
     reassign(cluster, "t", [2, 3])
     cluster.in_sync("t", 2)
     move_to_dead_broker(cluster, intact)
+
+
+def cancel(broker, timeout_ms):
+    request = {"timeout_ms": timeout_ms, "topics": [{"name": "t", "partitions": [{"partition_index": 0, "replicas": None}]}]}
+    return broker.call("AlterPartitionReassignments", 0, request)["responses"][0]["partitions"][0]["error_code"]
+
+
+@case()
+def a_cancellation_beside_a_dead_original_replica_keeps_the_added_copy(context):
+    cluster = Cluster(context, ["moldau"] * 3, overrides={"broker.crash.detection.enable": "false", **long_timeouts(6000)}).start()
+    intact = fill(cluster, [1])
+    first, second, third = cluster.brokers.values()
+    third.stop()
+    reassign(cluster, "t", [2, 3])
+    cluster.in_sync("t", 2)
+    first.kill9()
+    first_segment(first).unlink()
+    assert cancel(second, 500) == REQUEST_TIMED_OUT
+    first.start()
+    wait_for_logs([first], intact)
+    cluster.in_sync("t", 2)
+    assert cancel(second, 30000) == 0
+    cluster.wait_for("t", lambda p: p["replica_nodes"] == [1], "the original replicas")
+    assert stored(first) == intact
 
 
 @case(full=True)
