@@ -168,8 +168,8 @@ class Reassignments {
       return fail(ErrorCode::kRequestTimedOut,
                   "Unable to revert partition assignment for " + topic.name + ":" +
                       std::to_string(index.value) +
-                      " because its original in-sync replicas have sent no heartbeat since the request. "
-                      "Check their brokers, and try again.");
+                      " because its original in-sync replicas have sent no heartbeat since the request, "
+                      "or have a stalled disk. Check their brokers, and try again.");
     if (isr.empty() && p.slack == 0) {  // none of the former replicas is in sync
       if (target.election != Election::kUnclean)
         return fail(ErrorCode::kInvalidReplicaAssignment,

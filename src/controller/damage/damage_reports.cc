@@ -20,8 +20,9 @@ bool DamageReports::add(const ClusterImage& image, const protocol::BrokerHeartbe
   const bool cleared =
       awaited_.erase(broker) > 0 || is_first || !std::ranges::includes(reported, known->second);
   known->second = std::move(reported);
+  if (heartbeat.stalled_ms > 0) awaited_.insert(broker);  // it cannot know what a disk that hangs still has
   if (is_first) std::erase_if(damaged_, [&](const auto& entry) { return !image.broker(entry.first); });
-  return cleared;
+  return cleared && !awaited_.contains(broker);
 }
 
 void DamageReports::await_next(BrokerId broker) {

@@ -18,7 +18,8 @@ class DamageReports {
   void await_next(BrokerId broker);
 
   bool is_damaged(const TopicPartition& which, BrokerId replica) const;
-  // Also true while a broker that can report damage has sent this controller no heartbeat, or none since await_next().
+  // Also true while a broker that can report damage has sent this controller no heartbeat, or none since await_next(),
+  // and while it reports a stalled disk.
   bool may_be_damaged(const ClusterImage& image, const TopicPartition& which, BrokerId replica) const;
   // The partitions whose leader is damaged.
   std::vector<TopicPartition> with_damaged_leader(const ClusterImage& image) const;

@@ -7,7 +7,7 @@
 //   heartbeat ID [fence] [shutdown] [behind] [offset=N] [epoch=N] [offline=N,N] [cordoned=N]
 //             [log_end=N] [committed=N] [epochs=EPOCH,START,…] [leader_epoch=N]   (a report for each partition without leader)
 //   wait SECONDS [unwatched]          then sessions that ran out are fenced one by one
-//   damage NAME-P ID [repaired]       the broker's only damaged replica, and the passes that follow its report
+//   damage NAME-P ID [repaired] [stalled]   the broker's only damaged replica, and the passes that follow its report
 //   silent ID                         its session has run out
 //   create NAME [partitions=N] [replicas=N] [assign=1,2;2,3] [KEY=VALUE…] [null=KEY] [twice] [validate] [denied]
 //   delete NAME… | delete id=NAME     [denied] [hidden] [version=N]
@@ -104,6 +104,7 @@ class Scenario : public PartitionCommands {
     protocol::BrokerHeartbeatRequest request;
     request.broker_id = std::stoi(words_.at(1));
     if (!has("repaired")) request.damaged.push_back({which.topic_id, which.partition.value});
+    if (has("stalled")) request.stalled_ms = 1000;
     if (damage_.add(image(), request)) apply_plan(plan_reassignment_completions(view(), {&which, 1}));
     apply_plan(plan_damaged_leaders(view(), elections_per_pass()));
   }
