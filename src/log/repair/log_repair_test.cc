@@ -362,6 +362,14 @@ TEST(LogRepairTest, TheWitnessKeepsTheStartOfTheLastEpoch) {
   }
 }
 
+TEST(LogRepairTest, TheWitnessOfAVeryLongEpochShowsNoChangeWithinIt) {
+  const auto words = std::make_shared<std::array<int64_t, WitnessSlot::kWords>>();
+  WitnessSlot slot({words, words->data()});
+  slot.note({Offset((1L << 30) + 20), LeaderEpoch(4), 100, Offset(7), true});
+  EXPECT_EQ(slot.extent().epoch_start, Offset((1L << 30) + 7));
+  EXPECT_FALSE(slot.extent().has_earlier_epoch);
+}
+
 TEST(LogRepairTest, AReadReturnsTheBytesThatItHasVerified) {
   HarmedLog h;
   ASSERT_TRUE(h.open(h.end));

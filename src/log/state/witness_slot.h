@@ -18,7 +18,7 @@ struct LogExtent {
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the record before `end`, if known
   int64_t bytes = 0;                        // the segments have at least this many
   Offset epoch_start{-1};  // of last_epoch, if known. A slot returns a later offset of a very long epoch
-  bool has_earlier_epoch = false;  // if not, epoch_start may only be the log start offset
+  bool has_earlier_epoch = false;  // if not, epoch_start may be the log start offset or that later one
 };
 
 class WitnessSlot {
@@ -37,8 +37,10 @@ class WitnessSlot {
     store(kEnd, extent.end.value);
     // One store, so that the start belongs to the epoch. Release 0.3 reads only the lower half.
     const int64_t start = extent.epoch_start.value < 0 ? 0 : (extent.epoch_start.value % kStartCycle) + 1;
-    store(kLastEpoch, ((extent.has_earlier_epoch ? -start : start) << 32) |
-                          static_cast<uint32_t>(extent.last_epoch.value));
+    // The later offset of a very long epoch is no change of the epoch. Half a cycle leaves room for a crash between the stores.
+    const bool is_change =
+        extent.has_earlier_epoch && extent.end.value - extent.epoch_start.value < kStartCycle / 2;
+    store(kLastEpoch, ((is_change ? -start : start) << 32) | static_cast<uint32_t>(extent.last_epoch.value));
     store(kBytes, extent.bytes);
     if (words_ && extent.end.value < load(kHighWatermark)) note_high_watermark(extent.end);
   }
