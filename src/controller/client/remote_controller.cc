@@ -54,11 +54,12 @@ RemoteController::RemoteController(io::Runtime& runtime, ports::PeersPort& peers
       isr_changes_(peers, lane_, channel(options)),
       directory_changes_(peers, lane_, channel(options)),
       others_(peers, lane_, channel(options, kForwardingTimeout)),
+      envelopes_(peers, lane_, channel(options, kForwardingTimeout)),
       registrations_(peers, lane_, channel(options, kRegistrationTimeout)) {}
 
 void RemoteController::set_controller(const std::optional<io::Endpoint>& at) {
   for (ControllerChannel* each :
-       {&heartbeats_, &isr_changes_, &directory_changes_, &others_, &registrations_})
+       {&heartbeats_, &isr_changes_, &directory_changes_, &others_, &envelopes_, &registrations_})
     each->set_controller(at);
 }
 
@@ -114,7 +115,7 @@ void RemoteController::send_envelope(Buffer request, std::shared_ptr<const ports
     if (!opened) opened.error() = for_client(std::move(opened).error());
     done(std::move(opened));
   };
-  lane_.run(lifetime_.guard([this, out = std::move(out)]() mutable { others_.send(std::move(out)); }));
+  lane_.run(lifetime_.guard([this, out = std::move(out)]() mutable { envelopes_.send(std::move(out)); }));
 }
 
 void RemoteController::forward(const ports::RequestContext& context, Buffer frame,

@@ -2,7 +2,8 @@
 // clients asked, within an Envelope.
 //
 // Heartbeats (with the registration), changes of ISRs and of directories have connections of their own, so that none of them
-// waits for another; all others share one. How long each tries is Kafka's.
+// waits for another. So do the envelopes, which the controller may hold back for seconds; all others share one.
+// How long each tries is Kafka's.
 // Owner: the control lane; the ports' methods may be called anywhere.
 #pragma once
 #include "base/ids.h"
@@ -43,6 +44,7 @@ class RemoteController final : public ports::ControllerPort {
   ControllerChannel isr_changes_;
   ControllerChannel directory_changes_;
   ControllerChannel others_;
+  ControllerChannel envelopes_;
   ControllerChannel registrations_;  // of controllers
   io::Lifetime lifetime_;
 };

@@ -268,6 +268,20 @@ TEST_F(RemoteControllerTest, AHeartbeatWaitsForNothingElse) {
   EXPECT_FALSE(change->there);
 }
 
+TEST_F(RemoteControllerTest, WhatTheBrokerAsksForItselfWaitsForNoClient) {
+  scripts_[0].on_asked = [](const Asked& asked) {
+    if (asked.key == ApiKey::kEnvelope) return;
+    CreateTopicsResponse response;
+    response.topics.emplace_back().topic_id = {1, 2};
+    asked.reply(response);
+  };
+  controller_is(0);
+  const auto held = create_topic();
+  world_.run_for(1s);
+  EXPECT_EQ(wait(create_topic("__consumer_offsets", {}), 1s).number, 2u);
+  EXPECT_FALSE(held->there);
+}
+
 TEST_F(RemoteControllerTest, AnErrorOfTheWholeRequestIsOneAsFromTheOwnController) {
   scripts_[0].on_asked = [](const Asked& asked) {
     protocol::BrokerHeartbeatResponse response;
