@@ -14,8 +14,10 @@
 #include "config/auto_heal.h"
 #include "config/cluster_keys.h"
 #include "config/suggestion.h"
+#include "config/tier/skipped_offsets.h"
 #include "config/value.h"
 #include "io/ip_address.h"
+#include "metadata/backup/cleanup_pause.h"
 
 namespace moldau::cli {
 namespace spec_file {
@@ -259,7 +261,7 @@ using Warnings = std::vector<std::string>;
 bool belongs_to_an_operation(std::string_view key) {
   return key.contains(".replication.throttled.") || key == "replica.alter.log.dirs.io.max.bytes.per.second" ||
          key == "cordoned.log.dirs" || key == kDemotedBrokers || key == kAutoHealExcludedBrokers ||
-         key == kRestoringKey;
+         key == kRestoringKey || key == kCleanupPaused || key == config::kRemoteSkippedOffsets;
 }
 
 void write_resource(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& resource,

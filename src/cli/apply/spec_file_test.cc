@@ -41,6 +41,19 @@ TEST(SpecFile, NamesTheLineOfEachKindOfError) {
     EXPECT_TRUE(first_spec_error(text).starts_with(message)) << first_spec_error(text);
 }
 
+TEST(SpecFile, ExportsNoMarkOfAnOperation) {
+  const auto exported = [](const std::string& broker_marks, const std::string& topic_marks) {
+    std::vector<std::string> warnings;
+    const ClusterSpec spec = valid_spec("brokers: {default: {config: {log.retention.ms: 5" + broker_marks +
+                                        "}}}\ntopics: {a: {config: {retention.ms: 5" + topic_marks + "}}}");
+    return format_spec(spec, Format::kJson, warnings).value();
+  };
+  EXPECT_EQ(exported(", log.cleanup.paused: false, leader.demoted.brokers: 1",
+                     ", remote.skipped.offsets: '0:1-2', leader.replication.throttled.replicas: '0:1'"),
+            exported("", ""));
+  EXPECT_TRUE(exported("", "").contains("log.retention.ms"));
+}
+
 TEST(SpecFile, BoundsAliasesAndNesting) {
   std::string text = "a0: &a0 " + std::string(100'000, 'x');
   for (int i = 1; i < 10; ++i) text += fmt::format("\na{0}: &a{0} [*a{1}, *a{1}, *a{1}, *a{1}]", i, i - 1);
