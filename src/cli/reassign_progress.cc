@@ -11,8 +11,9 @@ namespace {
 std::vector<std::string> what_it_waits_for(const PartitionInfo& p, const Reassignment& r) {
   std::vector<std::string> why;
   if (!p.has_leader()) why.push_back("a leader");
-  for (int32_t id : r.adding) {
-    if (std::ranges::find(p.isr, id) != p.isr.end()) continue;
+  // Where fewer are added than removed, the controller waits for all that stay.
+  for (int32_t id : r.adding.size() < r.removing.size() ? r.replicas : r.adding) {
+    if (std::ranges::count(p.isr, id) > 0 || std::ranges::count(r.removing, id) > 0) continue;
     const bool offline = std::ranges::find(p.offline, id) != p.offline.end();
     why.push_back(fmt::format("broker {}: {}", id, offline ? "offline" : "catches up"));
   }

@@ -8,7 +8,7 @@ from harness.cases import case
 from harness.cluster import Cluster, quorum_leader
 from harness.commands import answer, moldau
 from harness.processes import run
-from harness.topics import PATIENCE_S, create, delete, whole
+from harness.topics import PATIENCE_S, create, delete, reassign, whole
 from harness.waiting import wait_until
 
 
@@ -103,6 +103,19 @@ def reassign_to_a_dead_broker_is_told_and_cancelled(context):
     assert [len(p["replicas"]) for p in again] == [2] and 4 not in again[0]["replicas"], again
     assert answer(cluster, "reassign", "cancel", name) == [{"topic": name, "partition": 0}]
     assert answer(cluster, "reassign", "list") == [] and running(cluster, "onPartitionReassignment") == []
+    whole(cluster)
+
+
+@case()
+def reassign_progress_names_a_dead_replica_that_stays(context):
+    cluster, name = context.cluster, context.topic()
+    create(cluster, name, [1, 2, 4])
+    cluster.brokers[4].kill9()
+    cluster.in_sync(name, 2)
+    reassign(cluster, name, [1, 4])
+    wait_until(lambda: [p["waits_for"] for p in answer(cluster, "reassign", "progress")] == [["broker 4: offline"]], PATIENCE_S,
+               lambda: answer(cluster, "reassign", "progress"))
+    answer(cluster, "reassign", "cancel", name)
     whole(cluster)
 
 
