@@ -25,7 +25,7 @@ DescriptorShares DescriptorShares::of(const Node& node) {
   shares.admin = std::clamp(left / 16, kMinShare, kMaxAdmin);
   shares.response_files = node.is_broker ? std::max(left / 8, kMinShare) : 0;
   left -= shares.admin + shares.response_files;
-  // Each other node of the cluster has about six connections to the active controller.
+  // Each other node of the cluster has about seven connections to the active controller.
   int64_t of_controller = node.is_controller ? left : 0;
   if (node.is_broker) of_controller = std::min(of_controller / 3, 24 + of_controller / 4);
   shares.controller = split_sockets(of_controller, of_controller / 2 + of_controller / 4);
