@@ -102,9 +102,18 @@ bool PartitionLedger::has_copy_besides(BrokerId broker) const {
 
 void PartitionLedger::check_election(const PartitionRegistration& next,
                                      const std::function<bool(BrokerId)>& could_report, bool may_lose) {
-  if (!registration_ || !next.has_leader() || next.leader_epoch == registration_->leader_epoch ||
+  if (!registration_ || next.leader_epoch == registration_->leader_epoch ||
       next.recovery_state != LeaderRecoveryState::kRecovering)
     return;
+  if (!next.has_leader()) {
+    // One image can hold both the election and the fencing of its winner, which stays the only candidate.
+    const ReplicaList& candidates = next.isr.empty() ? next.elr : next.isr;
+    if (registration_->recovery_state == LeaderRecoveryState::kRecovering || candidates.size() != 1) return;
+    PartitionRegistration elected = next;
+    elected.leader = candidates[0];
+    --elected.leader_epoch.value;
+    return check_election(elected, could_report, may_lose);
+  }
   if (may_lose) lossy_epoch_ = next.leader_epoch.value;
   const ReplicaSight& winner = replicas_[next.leader];
   // A missing log is created only after the election.
