@@ -91,6 +91,13 @@ class TieredWorkload final : public Workload {
     return "";
   }
 
+  // A quorum commits without its slowest member, so the leader may have deleted what that one asks for next.
+  bool needs_store(const ReplicaSight& follower) const {
+    const PartitionLedger& ledger = first_ledger();
+    const auto leader = ledger.replicas().find(ledger.registration()->leader);
+    return leader != ledger.replicas().end() && follower.log_end < leader->second.local_start;
+  }
+
   std::string first_unread() const {
     if (reader_.unread().empty()) return "";
     const HistoryReader::Range& range = reader_.unread().front();
@@ -161,7 +168,9 @@ class TieredWorkload final : public Workload {
           [this, end = first_ledger().committed_end()] {
             // A new replica starts from the store, so its reassignment waits and the old ones stay.
             return first_replica_where(
-                [end](const ReplicaSight& sight) { return sight.high_watermark <= end + 20; },
+                [this, end](const ReplicaSight& sight) {
+                  return sight.high_watermark <= end + 20 && !needs_store(sight);
+                },
                 first_ledger().registration()->adding_replicas);
           },
           kLimit);
@@ -169,7 +178,7 @@ class TieredWorkload final : public Workload {
     cluster_.rare().met("tier: all brokers restarted without the store");
     server_.stop(Crash::kPowerLoss);
     const int64_t local_from = first_ledger().committed_end();
-    await_new_records();  // no follower needs the store after that
+    await_new_records();  // no follower that has them needs the store after that
     if (!cluster_.report().clean()) return;
     for (ClusterWorld::Node& node : cluster_.nodes()) {
       if (node.is_broker) cluster_.crash(node, Crash::kProcessKill);
