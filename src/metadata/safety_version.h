@@ -39,4 +39,10 @@ inline bool settles_conflicts(const ClusterImage& image, const PartitionRegistra
          });
 }
 
+// Whether a replica whose log is missing stays offline until the partition has a leader. Otherwise its broker creates an empty
+// log at once, as Kafka does, because this controller could not give the missing one up on request.
+inline bool keeps_missing_logs_offline(const ClusterImage& image, const PartitionRegistration& partition) {
+  return image.metadata_version().directory_assignment && settles_conflicts(image, partition);
+}
+
 }  // namespace moldau

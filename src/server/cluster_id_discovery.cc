@@ -7,6 +7,7 @@
 
 #include "raft/driver/raft_directory.h"
 #include "raft/metadata/suggested_command.h"
+#include "server/probe/empty_disk.h"
 
 namespace moldau::server {
 namespace {
@@ -95,6 +96,7 @@ void ClusterIdDiscovery::stop() {
   probe_timer_.cancel();
   probed_.clear();
   probe_.reset();
+  lookup_.reset();
 }
 
 void ClusterIdDiscovery::warn_of_replaced_disk() {
@@ -132,9 +134,10 @@ Status ClusterIdDiscovery::on_commits_delivered() {
   if (compared_ || !replay.is_whole() || replay.image().empty()) return {};
   const ClusterImage& image = replay.image();
   const std::string& own = parts_.storage.identity.cluster_id;
+  const RaftDriver& raft = *parts_.storage.raft;
+  // Who is known to its directories votes after the next start. A voter that has only a part of what is committed mustn't.
+  if (own.empty() && (state_ != State::kUnknown || raft.quorum().fresh())) return {};
   if (const auto& id = image.cluster_id()) {
-    // Who is known to its directories votes after the next start. A voter that has only a part of what is committed mustn't.
-    if (own.empty() && parts_.storage.raft->quorum().fresh()) return {};
     compared_ = true;
     if (own.empty()) {
       parts_.follower.when_published(image.end().offset, lifetime_.guard([this, id = *id] { store(id); }));
@@ -143,23 +146,31 @@ Status ClusterIdDiscovery::on_commits_delivered() {
     return check_cluster_id(*id, own, parts_.options.metadata_log_dir);
   }
   // It may still be raised in what follows.
-  const auto committed = parts_.storage.raft->high_watermark();
-  if (!own.empty() || image.metadata_version().cluster_id || !committed || image.end().offset < *committed)
-    return {};
-  return fail(ErrorCode::kInvalidConfig,
-              "this cluster's metadata log doesn't have the cluster id, at metadata.version " +
-                  std::string(image.metadata_version().name) + ": format this node with it" +
-                  how_to_format());
+  const auto committed = raft.high_watermark();
+  if (own.empty() && !image.metadata_version().cluster_id && committed && image.end().offset >= *committed)
+    look_up(check_may_join_empty(image, parts_.options.node_id, parts_.options.log_dirs.front()));
+  return {};
 }
 
-// The leader may have said its id; `moldau cluster describe` needs a broker that runs.
-std::string ClusterIdDiscovery::how_to_format() const {
-  const RaftDriver& raft = *parts_.storage.raft;
-  const auto hint = raft.cluster().hints().find(raft.leader().leader);
-  const bool is_told = hint != raft.cluster().hints().end();
-  return (is_told ? "" : " (moldau storage info shows it on a formatted node)") +
-         std::string(": moldau storage format --cluster-id ") + (is_told ? hint->second.cluster_id : "ID") +
-         " --config FILE";
+// A node that may not join needs the id too, for the command that its refusal names.
+void ClusterIdDiscovery::look_up(const Status& may_join) {
+  state_ = State::kLookingUp;
+  lookup_ = std::make_unique<ClusterIdLookup>(
+      home_, *parts_.storage.raft, [this, may_join](const Result<std::string>& id) {
+        lookup_.reset();
+        if (may_join && id) return store(*id);
+        const std::string why =
+            may_join ? id.error().message + ". Format this node instead" : may_join.error().message;
+        const std::string_view where = id ? "" : " (moldau cluster describe shows the id)";
+        events_.on_failed({ErrorCode::kInvalidConfig,
+                           fmt::format("{}{}: {}", why, where, format_command(id.value_or("ID")))});
+      });
+}
+
+std::string ClusterIdDiscovery::format_command(std::string_view id) const {
+  const bool is_dynamic_controller = parts_.options.is_controller && parts_.options.voters.empty();
+  return fmt::format("moldau storage format --cluster-id {}{} --config FILE", shell_word(id),
+                     is_dynamic_controller ? " --no-initial-controllers" : "");
 }
 
 void ClusterIdDiscovery::store(const std::string& id) {
@@ -178,8 +189,8 @@ void ClusterIdDiscovery::store(const std::string& id) {
         if (!stored) return events_.on_failed(stored.error());
         state_ = State::kKnown;
         parts_.runtime.logger().info(
-            kComponent,
-            "found the cluster id " + id + " in the metadata log, and wrote it into meta.properties");
+            kComponent, fmt::format("found the cluster id {} {}, and wrote it into meta.properties", id,
+                                    compared_ ? "in the metadata log" : "at the quorum's leader"));
         parts_.storage.raft->set_cluster_id(id);
         events_.on_known(id);
       }));
@@ -248,6 +259,9 @@ std::string ClusterIdDiscovery::waits_for() const {
   if (state_ == State::kKnown && !has_leader())
     return "waits for a leader of the metadata quorum: " + without_leader();
   if (state_ == State::kKnown) return "is starting";
+  if (state_ == State::kLookingUp)
+    return "waits for the cluster id from the quorum's leader" +
+           (has_leader() ? "" : ": " + without_leader());
   if (state_ == State::kStoring) return "is writing the cluster id into its directories";
   const RaftDriver& raft = *parts_.storage.raft;
   const std::string waits = "waits for the cluster id from the metadata log: ";

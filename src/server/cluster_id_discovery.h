@@ -1,21 +1,24 @@
-// ClusterIdDiscovery: how a node whose directories were never formatted learns its cluster's id: from the metadata log, which it
-// follows like any other, without saying an id. Then it writes it into its directories, and only then becomes a member.
+// ClusterIdDiscovery: how a node whose directories were never formatted learns its cluster's id. It follows the metadata log like
+// any other node, without saying an id. Then it writes the id into its directories, and only then becomes a member.
 // (KIP-1262) A node that was formatted compares.
 //
-//   UNKNOWN ──► an image with the id is shown ──► STORING ──► all directories have it ──► KNOWN
-//           a voter has all that is committed, too
+//   UNKNOWN ──► an image with the id is shown ──────────────────────────► STORING ──► all directories have it ──► KNOWN
+//      └──────► the log has none up to the high watermark ──► LOOKING UP ──┘  the leader states the id
+//   A voter leaves UNKNOWN only when it has all that is committed.
 //
 // Invariants
 //   D1  nothing is said in the name of a cluster before its id is committed, and in the directories
 //   D2  a node never changes its cluster: another id in the log is a fault, and the files stay as they are
 //   D3  while it waits, or, its id known, for a leader of the quorum, it says every 5 s what for
 //   D4  a sole voter asks the other controllers before it begins or continues a quorum
+//   D5  it looks up no id while the node has a replica that would start empty at once: its disk may only be unmounted
 // Owner: the control lane.
 #pragma once
 #include <functional>
 #include <string>
 
 #include "raft/metadata/metadata_follower.h"
+#include "server/probe/cluster_id_lookup.h"
 #include "server/probe/quorum_probe.h"
 #include "server/storage.h"
 
@@ -47,8 +50,9 @@ class ClusterIdDiscovery final : public RaftListener {
   std::string waits_for() const;
 
  private:
-  enum class State { kUnknown, kStoring, kKnown };
+  enum class State { kUnknown, kLookingUp, kStoring, kKnown };
 
+  void look_up(const Status& may_join);
   void store(const std::string& id);
   std::vector<io::Endpoint> controllers_to_probe() const;
   void probe(Duration timeout, QuorumProbe::Done done);
@@ -59,7 +63,7 @@ class ClusterIdDiscovery final : public RaftListener {
   std::string probe_findings() const;
   bool has_leader() const;
   std::string without_leader() const;
-  std::string how_to_format() const;
+  std::string format_command(std::string_view id) const;
 
   Parts parts_;
   Events events_;
@@ -68,6 +72,7 @@ class ClusterIdDiscovery final : public RaftListener {
   bool compared_ = false;  // with the log
   bool warned_of_disk_ = false;
   std::optional<LeaderEpoch> followed_epoch_;  // of the last image that a leader has confirmed
+  std::unique_ptr<ClusterIdLookup> lookup_;
   std::unique_ptr<QuorumProbe> probe_;
   std::vector<ProbedController> probed_;
   io::Timer probe_timer_;

@@ -308,6 +308,8 @@ void Node::Core::on_storage(Result<Storage> opened) {
 void Node::Core::on_cluster_id(const std::string& id) {
   if (stopping_) return;
   storage_->identity.cluster_id = id;
+  services_->node.cluster_id = id;  // only this lane serves requests until the broker runs
+  if (Controller* own = controllers_->own()) own->set_cluster_id(id);
   if (broker_) return broker_->start(id);
   follower_->when_published(Offset(1), [this] { running(); });
 }

@@ -67,6 +67,15 @@ bool knows_cluster(const Services& services, const io::Lane& lane) {
   return !services.image(lane).empty() && !services.cluster_id(lane).empty();
 }
 
+// The error is Kafka's. An unformatted node needs only the id, also if its principal has just ClusterAction, or the level is old.
+void refuse_but_state_id(const Services& services, Call& call, const Error& error) {
+  DescribeClusterResponse response;
+  response.error_code = static_cast<int16_t>(error.code);
+  response.error_message = error.message;
+  response.cluster_id = services.cluster_id(call.lane());
+  call.reply(response);
+}
+
 void wait_for_cluster(Services& services, Call call) {
   io::Lane& lane = call.lane();
   EarlyCalls& early = services.early_calls[static_cast<size_t>(lane.index())];
@@ -124,7 +133,13 @@ void handle_controller_describe_cluster(Services& services, Call call) {
   const auto request = call.decode<DescribeClusterRequest>();
   if (!request) return;
   if (request->storage.action != 0) return handle_storage_request(services, std::move(call), *request);
-  if (!require(services, call, AclOperation::kAlter, ResourceType::kCluster, kClusterResource)) return;
+  const Access access(services, call);
+  const bool is_only_a_node = request->report == 0 &&
+                              !access.allows_on_cluster_quietly(AclOperation::kAlter) &&
+                              access.allows_on_cluster_quietly(AclOperation::kClusterAction);
+  if (!is_only_a_node &&
+      !require(services, call, AclOperation::kAlter, ResourceType::kCluster, kClusterResource))
+    return;
   if (request->report >= std::to_underlying(ReportKind::kVersion))
     return reply_with_report<DescribeClusterResponse>(
         services, std::move(call), {ReportKind{request->report}},
@@ -136,9 +151,12 @@ void handle_controller_describe_cluster(Services& services, Call call) {
                               "This controller does not know its cluster id yet. It is waiting for the "
                               "metadata log"});
   }
+  if (is_only_a_node && !access.allows_on_cluster(AclOperation::kAlter))
+    return refuse_but_state_id(services, call, denial(ResourceType::kCluster));
   const ClusterImage& image = services.image(call.lane());
   if (!image.metadata_version().controller_registration) {
-    return call.refuse_whole(
+    return refuse_but_state_id(
+        services, call,
         {ErrorCode::kUnsupportedVersion,
          "Controllers can't be described at the cluster's metadata.version; send the request "
          "to a broker, or raise it with kafka-features upgrade"});

@@ -54,6 +54,8 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   void retire(io::Task done);
   // Another controller lacks the feature, and would stop at its record. No effect once the cluster has begun.
   void omit_from_bootstrap(std::string_view feature);
+  // For a node that has started unformatted, once its directories have the id.
+  void set_cluster_id(const std::string& id) { options_.cluster_id = id; }
 
   bool is_active() const {
     return term_ != nullptr;

@@ -64,7 +64,7 @@ inline constexpr Requirement kRequirements[] = {
     {42, "most voters without an id"},
     {43, "an election needs no id"},
     {44, "the active controller makes the id"},
-    {45, "nodes find it in the metadata log and keep it", "a broker that comes later"},
+    {45, "nodes find it in the metadata log, or at the leader, and keep it", "a broker that comes later"},
     {46, "who knows no id is answered by the leader"},
     {47, "not before the node has the log up to it"},
     {48, "who needs the id waits for it", "a broker without controllers"},

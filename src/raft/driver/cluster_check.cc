@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_quorum.h"
+#include "raft/driver/describe_controllers.h"
 #include "raft/driver/raft_wire.h"
 #include "raft/static_voters.h"
 
@@ -12,21 +12,16 @@ namespace {
 
 constexpr size_t kMaxLoggedNodes = 100;  // remembered, so that each is logged once
 constexpr Duration kLookupInterval = std::chrono::seconds(5);
-constexpr int8_t kOfControllers = 2;  // DescribeCluster's endpoint type, from version 1 on
-constexpr protocol::VersionRange kWithEndpointType{1, protocol::DescribeClusterRequest::kVersions.last};
 
 std::string cluster_mismatch(const std::string& who, std::string_view theirs, const std::string& own) {
   return who + " belongs to cluster " + std::string(theirs) + ", this node to cluster " + own;
 }
 
-// `whose` names the rejected node; `id` is the other cluster's.
-std::string mismatch_remedy(const std::string& whose, std::string_view id) {
+// `whose` names the rejected node.
+std::string mismatch_remedy(const std::string& whose) {
   return ". If both were in one cluster before, restore cluster.id in meta.properties on the one that "
          "differs from all other nodes. Otherwise set the correct controllers in " +
-         whose +
-         " configuration, or format empty directories there for the other cluster: "
-         "moldau storage format --cluster-id " +
-         std::string(id) + " --config FILE";
+         whose + " configuration, or start it with empty directories, so that it joins the other cluster";
 }
 
 using QuorumReply = Result<ports::Replied<protocol::DescribeQuorumResponse>>;
@@ -55,8 +50,7 @@ ErrorCode ClusterCheck::check(const RaftSender& sender) {
     if (logged_.size() < kMaxLoggedNodes && logged_.emplace(sender.id, *sender.cluster_id).second) {
       const std::string who = sender.id == kNoBroker ? "a node" : "node " + std::to_string(sender.id.value);
       core_.log_limited(io::Level::kError, cluster_mismatch(who, *sender.cluster_id, *core_.cluster.own()) +
-                                               " and rejects its requests" +
-                                               mismatch_remedy(who + "'s", *core_.cluster.own()));
+                                               " and rejects its requests" + mismatch_remedy(who + "'s"));
     }
     return error;
   }
@@ -73,19 +67,16 @@ void ClusterCheck::on_refused_by(ports::Peer& peer) {
   const Instant now = core_.now();
   if (!refused_by_.empty() || now < next_lookup_) return;
   next_lookup_ = now + kLookupInterval;
-  ports::Kept<protocol::DescribeClusterRequest> request;
-  request.message.endpoint_type = kOfControllers;
-  ports::ask<protocol::DescribeClusterRequest>(
-      peer, std::move(request), core_.options.request_timeout,
+  describe_controllers_cluster(
+      peer, core_.options.request_timeout,
       core_.guard([this, at = peer.at().text()](
                       const Result<ports::Replied<protocol::DescribeClusterResponse>>& reply) {
         if (!reply || reply->message.error_code != 0 || !core_.cluster.own()) return;
         const std::string_view theirs = reply->message.cluster_id;
         refused_by_ = cluster_mismatch(at, theirs, *core_.cluster.own());
         core_.log(io::Level::kError,
-                  refused_by_ + ", so its requests are rejected" + mismatch_remedy("this node's", theirs));
-      }),
-      kWithEndpointType);
+                  refused_by_ + ", so its requests are rejected" + mismatch_remedy("this node's"));
+      }));
 }
 
 // Not from the leader-change record: a new node begins with a snapshot, and never sees that record.

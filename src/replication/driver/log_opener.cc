@@ -33,10 +33,6 @@ std::string_view why_set_aside(const FoundLog& log, const Uuid& topic_id) {
                                   : "belongs to a topic that is no longer in the metadata";
 }
 
-bool can_be_given_up(const ClusterImage& image, const PartitionRegistration& partition) {
-  return image.metadata_version().directory_assignment && settles_conflicts(image, partition);
-}
-
 // No other replica exists, or only this one is sure to have the committed records.
 bool has_only_copy(const PartitionRegistration& partition, BrokerId self) {
   return std::ranges::none_of(partition.replicas.raw(), [&](int32_t id) {
@@ -101,8 +97,8 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
   }
   const auto verdict = verdicts_.find(id);
   // A node of an older release that registers later must not end the wait.
-  const bool may_wait =
-      replicas_.table().state(id) == LogState::kMissing || can_be_given_up(replicas_.image(), *partition);
+  const bool may_wait = replicas_.table().state(id) == LogState::kMissing ||
+                        keeps_missing_logs_offline(replicas_.image(), *partition);
   facts.missing = verdict != verdicts_.end() && verdict->second.missing && may_wait;
   return facts;
 }
@@ -478,7 +474,7 @@ bool LogOpener::is_superseded(const TopicPartition& id, const Log& log) const {
   const auto last =
       log.listed_epochs().empty() ? log.leader_epochs().latest() : std::optional(log.listed_epochs().back());
   return (!last || last->epoch.value + 1 < partition.leader_epoch.value) &&
-         can_be_given_up(replicas_.image(), partition);
+         keeps_missing_logs_offline(replicas_.image(), partition);
 }
 
 void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> log) {

@@ -51,10 +51,10 @@ class UnformattedNodes : public ::testing::TestWithParam<uint64_t> {
     start(id);
   }
   // A quorum whose voters are in its log: node 1 begins it.
-  void dynamic_quorum(const std::string& cluster = kX) {
+  void dynamic_quorum(const std::string& cluster = kX, const std::string& release = "moldau-1.0-IV0") {
     add(1, "broker,controller");
     world_.crash(node(1), Crash::kPowerLoss);
-    format(1, cluster, "moldau-1.0-IV0", server::FirstVoters::kSelf);
+    format(1, cluster, release, server::FirstVoters::kSelf);
     start(1);
   }
   void observer(int id) { add(id, "broker,controller"); }
@@ -305,7 +305,7 @@ TEST_P(UnformattedNodes, S49_a_broker_of_another_cluster_says_both_ids) {
   };
   ASSERT_TRUE(until([&] { return both(""); }, 10s));
   EXPECT_TRUE(said(4, "restore cluster.id in meta.properties"));
-  EXPECT_TRUE(said(4, "there for the other cluster: moldau storage format --cluster-id "));
+  EXPECT_TRUE(said(4, "or start it with empty directories"));
   EXPECT_TRUE(until([&] { return both("waits for a leader of the metadata quorum: "); }, 10s));
   EXPECT_FALSE(is_running(4));
   EXPECT_EQ(properties(4).cluster_id, kY);
@@ -493,22 +493,44 @@ TEST_P(UnformattedNodes, S42_two_that_were_formatted_give_the_third_their_id) {
   EXPECT_EQ(common_id(), kX);
 }
 
-TEST_P(UnformattedNodes, S31_at_a_level_without_the_id_they_ask_to_be_formatted) {
+TEST_P(UnformattedNodes, S31_S45_at_a_level_without_the_record_they_take_the_leaders_id) {
   controllers(3, {{2, kX}}, "4.4-IV2");
-  ASSERT_TRUE(until([&] { return process(1).failure() && process(3).failure(); }));
-  const std::string level = "metadata.version 4.4-IV2: format this node with it";
-  for (const int n : {1, 3})
-    EXPECT_TRUE(process(n).failure()->message.ends_with(level + ": moldau storage format --cluster-id " + kX +
-                                                        " --config FILE"))
-        << process(n).failure()->message;
-  broker(4);  // the leader has said nothing to it
-  ASSERT_TRUE(until([&] { return process(4).failure().has_value(); }));
-  EXPECT_TRUE(process(4).failure()->message.ends_with(
-      level +
-      " (moldau storage info shows it on a formatted node): moldau storage "
-      "format --cluster-id ID --config FILE"))
-      << process(4).failure()->message;
-  EXPECT_EQ(properties(1).version, 2) << "the file stays as it is";
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  kill(2);  // a voter that started empty now states the id, and checks the registration
+  broker(4);
+  ASSERT_TRUE(until([&] { return is_running(4); }));
+  EXPECT_EQ(common_id(), kX);
+  EXPECT_EQ(id_in_log(4), "");
+  EXPECT_EQ(image(4).metadata_version().name, "4.4-IV2");
+}
+
+TEST_P(UnformattedNodes, S45_a_broker_joins_at_the_lowest_level) {
+  controllers(1, {{1, kX}}, "3.3-IV3");
+  broker(2);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  EXPECT_EQ(common_id(), kX);
+}
+
+TEST_P(UnformattedNodes, S45_an_observer_joins_a_dynamic_quorum_at_a_level_without_the_record) {
+  dynamic_quorum(kX, "4.4-IV2");
+  observer(2);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  EXPECT_EQ(common_id(), kX);
+}
+
+TEST_P(UnformattedNodes, S45_whatever_is_killed_while_they_take_the_leaders_id_there_is_one_id) {
+  controllers(3, {{1, kX}}, "4.4-IV2");
+  broker(4);
+  Prng random(GetParam());
+  ASSERT_TRUE(until([&] { return leader() != 0; }));
+  for (int round = 0; round < 8; ++round) {
+    until([] { return false; }, std::chrono::milliseconds(1) * random.below(40));
+    const int victim = 1 + static_cast<int>(random.below(4));
+    kill(victim);
+    start(victim);
+  }
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  EXPECT_EQ(common_id(), kX);
 }
 
 TEST_P(UnformattedNodes, S49_two_that_were_formatted_apart_refuse_each_other) {

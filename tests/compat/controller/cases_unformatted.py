@@ -156,12 +156,12 @@ def s41_a_majority_begins_anew_as_they_are_told(context):
         node.process.wait_for_line("If one cannot be started, see docs/operate/recover.md", 30)
         node.stop()
     for node in left:
-        run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--release-version", "moldau-1.0-IV0", "--config",
-             node.folder / "server.properties"], check=True)
+        run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", node.folder / "server.properties"], check=True)
         node.launch()
     for node in left:
         node.start_waiting()
     rdkafka.create(left[0], context.topic(), 1, replicas=2)
+    assert told_ids(cluster.brokers[3].start()) == {CLUSTER_ID}
 
 
 @case(within=180)
@@ -208,15 +208,13 @@ def raised_to_own_level(cluster):
 
 
 def a_formatted_cluster_is_raised(context, upgrade):
-    """`upgrade`: does it by some tool. Then nodes that nobody formatted can join."""
+    """`upgrade`: does it by some tool. Then nodes that nobody formatted find the id in the log."""
     cluster = Cluster(context, ["moldau"] * 4, controller=None, only_brokers=1).start([1, 2, 3])
     assert "ClusterId" not in {r.name for r in records(active(cluster).controller_port)}
     late = cluster.brokers[4]
     meta = late.data / "meta.properties"
     meta.unlink()  # the harness has formatted it
     late.formatted = False
-    late.launch()
-    assert late.process.wait(30) != 0 and "moldau storage format --cluster-id ID" in late.log_tail(), late.log_tail()
     upgrade(cluster)
     assert raised_to_own_level(cluster) == [("FeatureLevel", {"name": "metadata.version", "feature_level": OWN_LEVEL}),
                                             ("ClusterId", {"cluster_id": CLUSTER_ID})]
@@ -262,14 +260,10 @@ def s30_a_kafka_broker_cant_join_at_our_own_level(context):
 
 @case(full=True, within=300)
 def s42_a_formatted_kafka_voter_keeps_its_level(context):
-    """Nodes that nobody formatted begin nothing that Apache Kafka's node among the voters couldn't read: it leads, and they ask to be formatted."""
-    cluster = Cluster(context, ["kafka", "moldau", "moldau"], controller=None, formatted=False)
-    for node in cluster.brokers.values():
-        node.launch()
-    for node in list(cluster.brokers.values())[1:]:
-        assert node.process.wait(120) != 0
-        assert "metadata.version 4.4-IV2: format this node with it" in node.log_tail(), node.log_tail()
-        assert meta_properties(node.data)["version"] == "2"
+    """Nodes that nobody formatted begin nothing that Apache Kafka's node among the voters couldn't read: it leads, and they take its id."""
+    cluster = Cluster(context, ["kafka", "moldau", "moldau"], controller=None, formatted=False).start()
+    assert set(ids_of(cluster).values()) == {CLUSTER_ID}
+    assert "ClusterId" not in {r.name for r in records(active(cluster).controller_port)}
 
 
 # ---- killed at each of the calls of a first start that change files
@@ -375,12 +369,14 @@ def s49_voters_that_were_formatted_apart_say_both_ids_and_the_way_out(context):
         node.launch()
     for node, other in ((first, second), (second, first)):
         node.process.wait_for_line(f"node {other.properties['node.id']} belongs to cluster {ids[other]}, this node to cluster {ids[node]}", 30)
-        assert "there for the other cluster: moldau storage format --cluster-id " in node.log_tail(), node.log_tail()
+        assert "or start it with empty directories" in node.log_tail(), node.log_tail()
     third.start_waiting()  # it has gone with one of them
     assert meta_properties(third.data)["cluster.id"] in ids.values()
     assert {node: meta_properties(node.data)["cluster.id"] for node in ids} == ids
     out = next(node for node in ids if ids[node] != meta_properties(third.data)["cluster.id"])
     out.process.wait_for_line("waits for a leader of the metadata quorum", 30)
+    wiped([out])
+    assert told_ids(out.start()) == told_ids(third)
 
 
 @case(within=120)
