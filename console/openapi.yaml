@@ -1384,6 +1384,29 @@ components:
         states: {type: array, items: {type: string}}
         before: {$ref: "#/components/schemas/PartitionShape"}
         after: {$ref: "#/components/schemas/PartitionShape"}
+        replica_transitions:
+          description: Absent if the controller runs an older release.
+          type: array
+          items:
+            type: object
+            required: [broker, states]
+            properties:
+              broker: {type: integer}
+              states:
+                description: The state before, and each one that followed. Those of a deletion appear as its broker reaches them.
+                type: array
+                items: {type: string}
+        reassignment_steps:
+          type: array
+          items:
+            type: object
+            required: [step, action, replicas, leader, isr]
+            properties:
+              step: {type: [integer, "null"], description: From 1 to 12. Null for the initial state and for a cancellation.}
+              action: {type: string}
+              replicas: {$ref: "#/components/schemas/Ids"}
+              leader: {type: integer}
+              isr: {$ref: "#/components/schemas/Ids"}
         record: {type: string}
         record_version: {type: integer}
         data: {type: object, additionalProperties: true}

@@ -285,6 +285,35 @@ std::vector<std::string> awaited_by_election(Session& session, const json::Value
   return {fmt::format("broker {} to be active with all committed records", fmt::join(brokers, " or "))};
 }
 
+// "A -> B -> C", or "A" if the state has not changed.
+std::string states_text(const json::Value& object) {
+  std::vector<std::string> states;
+  for (const json::Value& state : json::elements(json::find(&object, "states")))
+    if (states.empty() || states.back() != text_of(&state)) states.push_back(text_of(&state));
+  return fmt::format("{}", fmt::join(states, " -> "));
+}
+
+void add_history_tables(const json::Value& history, Description& d) {
+  Table partition{"transitions", {"at", "offset", "cause", "broker", "states", "record", "after"}, {}};
+  Table replicas{"replica_transitions", {"offset", "cause", "replica", "states"}, {}};
+  Table steps{"reassignment_steps", {"offset", "step", "replicas", "leader", "isr", "action"}, {}};
+  for (const json::Value& t : json::elements(json::find(&history, "transitions"))) {
+    const std::string offset = text_of(t, "offset");
+    const std::string cause = text_of(t, "cause") + (json::find(&t, "crashed") ? " (crash)" : "");
+    partition.rows.push_back({time_text(json::as_integer<int64_t>(json::find(&t, "at_ms")).value_or(0)),
+                              offset, cause, text_of(t, "broker"), states_text(t), text_of(t, "record"),
+                              shape_text(json::find(&t, "after"))});
+    for (const json::Value& r : json::elements(json::find(&t, "replica_transitions")))
+      replicas.rows.push_back({offset, cause, text_of(r, "broker"), states_text(r)});
+    for (const json::Value& s : json::elements(json::find(&t, "reassignment_steps")))
+      steps.rows.push_back({offset, text_of(s, "step"), text_of(s, "replicas"), text_of(s, "leader"),
+                            text_of(s, "isr"), text_of(s, "action")});
+  }
+  d.tables.push_back(std::move(partition));
+  if (!replicas.rows.empty()) d.tables.push_back(std::move(replicas));
+  if (!steps.rows.empty()) d.tables.push_back(std::move(steps));
+}
+
 Status show_partition(Session& session, const std::string& topic, int32_t partition) {
   TRY(validate_topic_name(topic));  // it goes into the URL as it is
   const auto as_report = [&](Cluster& cluster) {
@@ -310,13 +339,8 @@ Status show_partition(Session& session, const std::string& topic, int32_t partit
     replicas.rows.push_back({text_of(r, "broker"), is_placeholder_id(json::find(&r, "broker"))
                                                        ? "placeholder"
                                                        : text_of(r, "state")});
-  Table transitions{"transitions", {"at", "offset", "cause", "broker", "states", "record", "after"}, {}};
-  for (const json::Value& t : json::elements(json::find(&told.json, "transitions")))
-    transitions.rows.push_back(
-        {time_text(json::as_integer<int64_t>(json::find(&t, "at_ms")).value_or(0)), text_of(t, "offset"),
-         text_of(t, "cause") + (json::find(&t, "crashed") ? " (crash)" : ""), text_of(t, "broker"),
-         text_of(t, "states"), text_of(t, "record"), shape_text(json::find(&t, "after"))});
-  d.tables = {std::move(replicas), std::move(transitions)};
+  d.tables = {std::move(replicas)};
+  add_history_tables(told.json, d);
   print(session.out, session.format, d);
   return {};
 }
@@ -330,9 +354,9 @@ void add_controller_actions(CommandLine& line) {
       [watched](Session& s) { return watch(s, **watched, [&s] { return show_status(s); }); }));
   auto topic = std::make_shared<std::string>();
   auto partition = std::make_shared<int32_t>(0);
-  CLI::App& shown =
-      line.add_admin("partition", "show a partition's recent changes, with their causes and metadata records",
-                     [topic, partition](Session& s) { return show_partition(s, *topic, *partition); });
+  CLI::App& shown = line.add_admin(
+      "partition", "show the recent changes of a partition and its replicas, with their causes",
+      [topic, partition](Session& s) { return show_partition(s, *topic, *partition); });
   shown.add_option("TOPIC", *topic, "the topic name")->required();
   shown.add_option("PARTITION", *partition, "the partition number")
       ->required()

@@ -62,7 +62,7 @@ TEST_F(Scale, a_partition_of_three_replicas_takes_at_most_400_bytes) {
   loaded.load(snapshot);
   EXPECT_TRUE(loaded.image().same_content(cluster.image()));
   const auto ring =
-      static_cast<int64_t>(TransitionRing::kMost * 320);  // the last transitions, of all partitions together
+      static_cast<int64_t>(TransitionRing::kMost * 440);  // the last transitions, of all partitions together
   EXPECT_LE(g_bytes - before, 400 * loaded.image().partition_count() + ring);
   for (int32_t id = 1; id <= 30; ++id) loaded.die(id);
   for (int32_t id = 1; id <= 30; ++id) loaded.start(id);

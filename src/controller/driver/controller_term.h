@@ -104,6 +104,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
                       const PartitionRegistration& after) override;
     void on_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) override {
       changes.on_broker(id, before, after);
+      ObservedState::on_broker(id, before, after);
       work_.note(id, before, after);
       term_.healer_.note_broker(id, before, after);
     }

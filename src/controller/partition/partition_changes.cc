@@ -52,13 +52,6 @@ bool moves_strangers(const PartitionRegistration& p) {
          std::ranges::any_of(p.removing_replicas.raw(), is_stranger);
 }
 
-ReplicaState state_after(const ClusterImage& image, const PartitionRegistration& after, BrokerId id,
-                         ReplicaState before) {
-  if (after.replicas.contains(id)) return state_of(image, &after, id);
-  return before == ReplicaState::kOffline ? ReplicaState::kDeletionIneligible
-                                          : ReplicaState::kDeletionStarted;
-}
-
 // What its state follows from; the image is the same.
 bool stands_as_before(const PartitionRegistration& before, const PartitionRegistration& after, BrokerId id) {
   return after.replicas.contains(id) && before.isr.contains(id) == after.isr.contains(id) &&
@@ -68,8 +61,10 @@ bool stands_as_before(const PartitionRegistration& before, const PartitionRegist
 
 std::string why_no_transition(const ClusterImage& image, const PartitionRegistration& before,
                               const PartitionRegistration& after, BrokerId id) {
-  const ReplicaState from = state_of(image, &before, id), to = state_after(image, after, id, from);
-  if (from == to || find_transition(from, to)) return {};
+  const ReplicaState from = state_of(image, &before, id), to = after.replicas.contains(id)
+                                                                   ? state_of(image, &after, id)
+                                                                   : state_after_removal(image.broker(id));
+  if (is_possible_in_one_record(from, to)) return {};
   return "replica " + std::to_string(id.value) + " would go from " + pair_of(name_of(from), name_of(to));
 }
 

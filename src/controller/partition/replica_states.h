@@ -1,6 +1,7 @@
 // The replica state machine: where one broker stands with one partition. Not stored either: it follows from
 // the image; the three states of a deletion are known only to the broker that deletes.
 #pragma once
+#include <optional>
 #include <string_view>
 
 #include "metadata/cluster_image.h"
@@ -26,31 +27,27 @@ struct ReplicaTransition {
 };
 
 inline constexpr ReplicaTransition kReplicaTransitions[] = {
-    {ReplicaState::kNonExistent, ReplicaState::kOnline,
-     "its partition is created or it fills a placeholder, and its broker is active",
-     "Partition, PartitionChange(replicas)", "LeaderAndIsr"},
-    {ReplicaState::kNonExistent, ReplicaState::kOffline,
-     "its partition is created or a reassignment adds it, and its broker is fenced",
-     "Partition, PartitionChange(replicas, adding)", ""},
-    {ReplicaState::kNonExistent, ReplicaState::kNew, "a reassignment adds it",
-     "PartitionChange(replicas, adding)", "LeaderAndIsr"},
-    {ReplicaState::kNew, ReplicaState::kOnline, "it joins the ISR", "PartitionChange(isr)", ""},
+    {ReplicaState::kNonExistent, ReplicaState::kNew,
+     "its partition is created, a reassignment adds it, or it fills a placeholder",
+     "Partition, PartitionChange(replicas, adding)", "LeaderAndIsr"},
+    {ReplicaState::kNew, ReplicaState::kOnline, "it joins the ISR; at once if no reassignment has added it",
+     "PartitionChange(isr)", ""},
     {ReplicaState::kOnline, ReplicaState::kNew, "it leaves the ISR during its reassignment",
      "PartitionChange(isr)", ""},
-    {ReplicaState::kNew, ReplicaState::kOffline, "its broker is fenced or shuts down",
-     "BrokerRegistrationChange", "StopReplica"},
+    {ReplicaState::kNew, ReplicaState::kOffline, "its broker is fenced or shuts down, or it is removed",
+     "BrokerRegistrationChange, RemoveTopic, PartitionChange(replicas)", "StopReplica"},
     {ReplicaState::kOffline, ReplicaState::kOnline, "its broker is unfenced",
      "BrokerRegistrationChange(unfence)", "LeaderAndIsr, UpdateMetadata"},
     {ReplicaState::kOffline, ReplicaState::kNew, "its broker is unfenced before it ever joined the ISR",
      "BrokerRegistrationChange(unfence)", "LeaderAndIsr, UpdateMetadata"},
-    {ReplicaState::kOnline, ReplicaState::kOffline, "its broker is fenced or shuts down",
-     "BrokerRegistrationChange, PartitionChange(isr)", "StopReplica, LeaderAndIsr"},
-    {ReplicaState::kOnline, ReplicaState::kDeletionStarted, "it is no longer assigned",
+    {ReplicaState::kOnline, ReplicaState::kOffline, "its broker is fenced or shuts down, or it is removed",
+     "BrokerRegistrationChange, RemoveTopic, PartitionChange(isr, replicas)", "StopReplica, LeaderAndIsr"},
+    {ReplicaState::kOffline, ReplicaState::kDeletionStarted, "it is removed, and its broker is active",
      "RemoveTopic, PartitionChange(replicas)", "StopReplica(delete)"},
-    {ReplicaState::kNew, ReplicaState::kDeletionStarted, "its reassignment is cancelled",
-     "PartitionChange(replicas)", "StopReplica(delete)"},
-    {ReplicaState::kOffline, ReplicaState::kDeletionIneligible, "it is no longer assigned",
+    {ReplicaState::kOffline, ReplicaState::kDeletionIneligible, "it is removed, and its broker is down",
      "RemoveTopic, PartitionChange(replicas)", ""},
+    {ReplicaState::kDeletionStarted, ReplicaState::kDeletionIneligible,
+     "its broker goes down before it has applied the removal", "BrokerRegistrationChange", ""},
     {ReplicaState::kDeletionStarted, ReplicaState::kDeletionSuccessful, "its broker has applied the removal",
      "", ""},
     {ReplicaState::kDeletionSuccessful, ReplicaState::kNonExistent, "at once", "", ""},
@@ -75,17 +72,35 @@ constexpr const ReplicaTransition* find_transition(ReplicaState from, ReplicaSta
   return nullptr;
 }
 
+// The state that a replica passes through inside one record, if the table has no direct transition. As in Kafka's controller, a
+// replica begins as NewReplica, and is an OfflineReplica before it is deleted.
+constexpr std::optional<ReplicaState> state_between(ReplicaState from, ReplicaState to) {
+  if (from == to || find_transition(from, to)) return std::nullopt;
+  return from == ReplicaState::kNonExistent ? ReplicaState::kNew : ReplicaState::kOffline;
+}
+
+constexpr bool is_possible_in_one_record(ReplicaState from, ReplicaState to) {
+  const std::optional<ReplicaState> between = state_between(from, to);
+  return !between || (find_transition(from, *between) && find_transition(*between, to));
+}
+
+// Of a replica that has just left the assignment. `broker` is null if it is not registered.
+inline ReplicaState state_after_removal(const BrokerRegistration* broker) {
+  return broker && broker->is_active() ? ReplicaState::kDeletionStarted : ReplicaState::kDeletionIneligible;
+}
+
+// Of an assigned replica. `is_joining`: a reassignment adds it, and it is not in the ISR.
+inline ReplicaState assigned_state(const BrokerRegistration* broker, Uuid directory, bool is_joining) {
+  if (!broker || !broker->is_active() || !broker->has_online_dir(directory)) return ReplicaState::kOffline;
+  return is_joining ? ReplicaState::kNew : ReplicaState::kOnline;
+}
+
 // As far as the image tells it: non-existent, new, online or offline. A placeholder is always offline.
 inline ReplicaState state_of(const ClusterImage& image, const PartitionRegistration* partition,
                              BrokerId broker) {
   if (!partition || !partition->replicas.contains(broker)) return ReplicaState::kNonExistent;
-  const BrokerRegistration* registration = image.broker(broker);
-  if (!registration || !registration->is_active() ||
-      !registration->has_online_dir(partition->directory_of(broker)))
-    return ReplicaState::kOffline;
-  return partition->adding_replicas.contains(broker) && !partition->isr.contains(broker)
-             ? ReplicaState::kNew
-             : ReplicaState::kOnline;
+  return assigned_state(image.broker(broker), partition->directory_of(broker),
+                        partition->adding_replicas.contains(broker) && !partition->isr.contains(broker));
 }
 
 }  // namespace moldau

@@ -59,13 +59,17 @@ TEST(States, S73_every_pair_is_in_its_table_or_refused) {
 TEST(States, S77_S80_S82_S83_what_becomes_of_replicas_that_go_and_come) {
   const auto has = [](ReplicaState from, ReplicaState to) { return find_transition(from, to) != nullptr; };
   using enum ReplicaState;
-  EXPECT_TRUE(has(kOnline, kDeletionStarted) && has(kDeletionStarted, kDeletionSuccessful) &&
-              has(kDeletionSuccessful, kNonExistent));
+  EXPECT_TRUE(has(kOnline, kOffline) && has(kOffline, kDeletionStarted) &&
+              has(kDeletionStarted, kDeletionSuccessful) && has(kDeletionSuccessful, kNonExistent));
   EXPECT_TRUE(has(kOffline, kDeletionIneligible) && has(kDeletionIneligible, kNonExistent))
       << "its broker is down: it sets the log aside when it is back";
   EXPECT_TRUE(has(kOffline, kOnline) && has(kOffline, kNew));
-  EXPECT_FALSE(has(kOffline, kDeletionStarted) || has(kOnline, kNonExistent) ||
+  EXPECT_FALSE(has(kOnline, kDeletionStarted) || has(kOnline, kNonExistent) ||
                has(kNew, kDeletionIneligible));
+  EXPECT_TRUE(is_possible_in_one_record(kOnline, kDeletionStarted) &&
+              is_possible_in_one_record(kNonExistent, kOnline));
+  EXPECT_FALSE(is_possible_in_one_record(kOnline, kNonExistent) ||
+               is_possible_in_one_record(kNonExistent, kDeletionStarted));
 }
 
 TEST(States, what_a_heartbeat_leads_to_is_in_the_table_for_all_facts) {

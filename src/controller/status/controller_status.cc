@@ -70,7 +70,8 @@ ControllerStatus observe(const ControllerView& view, RunningOperations& operatio
 PartitionHistory history_of(const ControllerView& view, const TransitionRing& ring, Offset committed_end,
                             std::string_view topic, PartitionId partition) {
   PartitionHistory history{std::string(topic), partition, {}, {}, {}, committed_end};
-  if (const TopicImage* image = view.image.topic(topic)) {
+  const TopicImage* image = view.image.topic(topic);
+  if (image) {
     if (const PartitionRegistration* now = image->partition(partition)) {
       history.now = *now;
       if (!now->has_leader()) history.election = preview_unclean_election(view, {image->id, partition}, *now);
@@ -78,7 +79,11 @@ PartitionHistory history_of(const ControllerView& view, const TransitionRing& ri
         history.replica_states.emplace_back(id, name_of(state_of(view.image, now, BrokerId(id))));
     }
   }
-  history.transitions = ring.of(view.image, topic, partition, kMostTransitions);
+  auto& entries = history.transitions;
+  entries =
+      with_replica_changes(view, ring.of(view.image, topic, partition, kMostTransitions),
+                           {image ? image->id : Uuid(), partition}, history.now ? &*history.now : nullptr);
+  if (entries.size() > kMostTransitions) entries.erase(entries.begin(), entries.end() - kMostTransitions);
   return history;
 }
 

@@ -10,6 +10,7 @@
 #include "controller/election/election_preview.h"
 #include "controller/state/controller_view.h"
 #include "controller/status/healing_status.h"
+#include "controller/status/replica_history.h"
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
 #include "controller/status/vacancies.h"
@@ -102,7 +103,7 @@ struct PartitionHistory {
   PartitionId partition;
   std::optional<PartitionRegistration> now;  // none: there is no such partition
   std::vector<std::pair<BrokerId, std::string_view>> replica_states;
-  std::vector<Transition> transitions;  // the oldest first
+  std::vector<HistoryEntry> transitions;  // the oldest first
   Offset committed_end{0};
   std::optional<ElectionPreview> election = {};  // while it has no leader
 };

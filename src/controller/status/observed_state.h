@@ -50,6 +50,9 @@ class ObservedState : public DerivedState {
       ++(after.slack > 0 ? elections_.clean : elections_.unclean);
     if (before && is_unclean_election(*before, after)) ++elections_.all_unclean;
   }
+  void on_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) override {
+    transitions_.note_broker(id, before, after);
+  }
   void on_replaced(const ClusterImage& image) override { rebuild(image); }
 
  private:

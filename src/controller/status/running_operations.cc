@@ -69,7 +69,7 @@ void RunningOperations::note_pass(const Cause& cause, size_t records, bool more,
 }
 
 void RunningOperations::drop_done(const ClusterImage& image, const BrokerSessions& sessions) {
-  const auto done = [&](BrokerId id, Offset at) { return !image.broker(id) || sessions.offset_of(id) >= at; };
+  const auto done = [&](BrokerId id, Offset at) { return has_applied(image, sessions, id, at); };
   for (auto& [broker, queue] : removals_)
     while (!queue.empty() && done(broker, queue.front().at)) queue.pop_front();
   std::erase_if(removals_, [](const auto& entry) { return entry.second.empty(); });

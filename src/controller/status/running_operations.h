@@ -15,6 +15,11 @@
 
 namespace moldau {
 
+// Whether the broker has removed the replicas that the record at `at` took from it. Nobody waits for an unregistered broker.
+inline bool has_applied(const ClusterImage& image, const BrokerSessions& sessions, BrokerId id, Offset at) {
+  return !image.broker(id) || sessions.offset_of(id) >= at;
+}
+
 class RunningOperations {
  public:
   static constexpr size_t kMostDeletions =

@@ -5,6 +5,7 @@
 #include "controller/partition/replica_states.h"
 #include "controller/status/controller_status.h"
 #include "controller/status/mirror_operations.h"
+#include "controller/status/reassignment_steps.h"
 #include "protocol/json.h"
 #include "protocol/metadata_record.h"
 
@@ -256,7 +257,28 @@ void add_record(json::Object& out, const Transition& t) {
   out.insert({{"record", name}, {"record_version", decoded->version}, {"data", data}});
 }
 
-json::Object transition_json(const Transition& t, Offset committed_end) {
+json::Array replica_changes_json(const std::vector<ReplicaChange>& changes) {
+  json::Array out;
+  for (const ReplicaChange& change : changes) {
+    json::Array states;
+    for (const ReplicaState state : change.states) states.emplace_back(name_of(state));
+    out.push_back(json::Object{{"broker", change.broker.value}, {"states", std::move(states)}});
+  }
+  return out;
+}
+
+json::Array steps_json(const std::vector<ReassignmentStep>& steps) {
+  json::Array out;
+  for (const ReassignmentStep& step : steps)
+    out.push_back(json::Object{{"step", json::or_null(step.number)},
+                               {"action", step.action},
+                               {"replicas", ids(step.replicas)},
+                               {"leader", step.leader.value},
+                               {"isr", ids(step.isr)}});
+  return out;
+}
+
+json::Object transition_json(const HistoryEntry& t, Offset committed_end) {
   json::Object out{{"offset", t.offset.value},
                    {"committed", t.offset < committed_end},
                    {"at_ms", t.at},
@@ -273,6 +295,8 @@ json::Object transition_json(const Transition& t, Offset committed_end) {
   states.emplace_back(name_of(t.to));
   if (t.from != PartitionState::kNonExistent) out["before"] = shape_json(t.before);
   if (t.to != PartitionState::kNonExistent) out["after"] = shape_json(t.after);
+  out["replica_transitions"] = replica_changes_json(t.replicas);
+  if (const auto steps = reassignment_steps(t); !steps.empty()) out["reassignment_steps"] = steps_json(steps);
   add_record(out, t);
   return out;
 }
@@ -352,7 +376,7 @@ std::string history_json(const PartitionHistory& history) {
   }
   if (history.election) out["election"] = preview_json(*history.election);
   json::Array& transitions = out["transitions"].emplace_array();
-  for (const Transition& t : history.transitions)
+  for (const HistoryEntry& t : history.transitions)
     transitions.push_back(transition_json(t, history.committed_end));
   return json::serialize(std::move(out)) + "\n";
 }

@@ -8,6 +8,13 @@ namespace {
 
 constexpr PartitionId kWholeTopic{-1};
 
+BrokerRegistration availability_of(const BrokerRegistration* broker) {
+  if (!broker) return {};
+  return {.fenced = broker->fenced,
+          .in_controlled_shutdown = broker->in_controlled_shutdown,
+          .log_dirs = broker->log_dirs};
+}
+
 }  // namespace
 
 Transition& TransitionRing::next(const TopicPartition& which) {
@@ -19,6 +26,8 @@ Transition& TransitionRing::next(const TopicPartition& which) {
   t.at = at_;
   t.cause = cause_;
   t.record.assign(as_text(record_));
+  t.broker.reset();
+  t.topic.clear();
   return t;
 }
 
@@ -29,7 +38,20 @@ void TransitionRing::note(const TopicPartition& which, const PartitionRegistrati
   t.to = state_of(&after);
   t.before = before ? PartitionShape(*before) : PartitionShape();
   t.after = PartitionShape(after);
-  t.topic.clear();
+  // The leader's request adds the last new replica to the ISR. All else in this record is the reassignment's doing.
+  if (t.cause.operation == Operation::kIsrChange && before && before->is_reassigning() &&
+      !after.is_reassigning())
+    t.cause = {Operation::kReassignment};
+}
+
+void TransitionRing::note_broker(BrokerId id, const BrokerRegistration* before,
+                                 const BrokerRegistration* after) {
+  BrokerChange change{id, availability_of(before), availability_of(after)};
+  const bool is_active = change.after.is_active();
+  if (change.before.is_active() == is_active &&
+      (!is_active || change.before.log_dirs == change.after.log_dirs))
+    return;
+  next({}).broker = std::make_shared<const BrokerChange>(std::move(change));
 }
 
 void TransitionRing::note_deleted(const TopicImage& topic) {
@@ -52,18 +74,24 @@ std::vector<Transition> TransitionRing::of(const ClusterImage& image, std::strin
   each([&](const Transition& t) {
     if (t.which.partition == kWholeTopic && t.topic == topic) ids.insert(t.which.topic_id);
   });
-  std::vector<Transition> found;
+  std::vector<const Transition*> wanted;
   each([&](const Transition& t) {
-    if ((t.which.partition != partition && t.which.partition != kWholeTopic) ||
-        !ids.contains(t.which.topic_id))
-      return;
-    found.push_back(t);
-    if (t.which.partition != kWholeTopic || found.size() < 2) return;
-    const Transition& last = found[found.size() - 2];  // what it was when the topic went
-    if (last.which.topic_id == t.which.topic_id)
-      found.back().from = last.to, found.back().before = last.after;
+    const bool is_own = (t.which.partition == partition || t.which.partition == kWholeTopic) &&
+                        ids.contains(t.which.topic_id);
+    if (t.broker || is_own) wanted.push_back(&t);
   });
-  if (found.size() > most) found.erase(found.begin(), found.end() - static_cast<std::ptrdiff_t>(most));
+  size_t first = wanted.size();
+  for (size_t own = 0; first > 0 && (own < most || wanted[first - 1]->broker); --first)
+    own += !wanted[first - 1]->broker;
+  std::vector<Transition> found;
+  const Transition* last = nullptr;  // of the partition: what it was when the topic went
+  for (const Transition* t : std::span(wanted).subspan(first)) {
+    found.push_back(*t);
+    if (t->broker) continue;
+    if (t->which.partition == kWholeTopic && last && last->which.topic_id == t->which.topic_id)
+      found.back().from = last->to, found.back().before = last->after;
+    last = t;
+  }
   return found;
 }
 

@@ -1,9 +1,10 @@
-// TransitionRing: the last changes of partitions, with what caused them and the record that carries each. In memory, of one
+// TransitionRing: the last changes of partitions and brokers, with their causes and the record of each. In memory, of one
 // term of the controller: it begins empty. Bounded over all partitions together, so an event that touches very many pushes
 // the oldest out. Pure. Owner: the controller's lane.
 //
-// About 300 bytes an entry, taken as they are needed; a full ring allocates nothing for records of the usual size.
+// About 400 bytes an entry, taken as they are needed; a full ring allocates nothing for records of the usual size.
 #pragma once
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,7 @@ struct PartitionShape {
   BrokerId leader = kNoBroker;
   LeaderEpoch leader_epoch{-1};
   ReplicaList replicas, isr, adding, removing;
+  DirectoryList directories;
 
   PartitionShape() = default;
   explicit PartitionShape(const PartitionRegistration& p)
@@ -29,7 +31,15 @@ struct PartitionShape {
         replicas(p.replicas),
         isr(p.isr),
         adding(p.adding_replicas),
-        removing(p.removing_replicas) {}
+        removing(p.removing_replicas),
+        directories(p.directories) {}
+};
+
+// A change that can take a broker's replicas offline or bring them back. It is stored once, however many replicas those are.
+struct BrokerChange {
+  BrokerId id;
+  BrokerRegistration before,
+      after;  // only the fields that replica states depend on; fenced if it is not registered
 };
 
 struct Transition {
@@ -40,8 +50,9 @@ struct Transition {
   PartitionState from = PartitionState::kNonExistent;  // unknown where a topic was deleted
   PartitionState to = PartitionState::kNonExistent;
   PartitionShape before, after;
-  std::string topic;   // its name, if it was deleted
-  std::string record;  // as the log has it
+  std::string topic;                           // its name, if it was deleted
+  std::string record;                          // as the log has it
+  std::shared_ptr<const BrokerChange> broker;  // null: the record changes a partition
 };
 
 class TransitionRing {
@@ -55,9 +66,11 @@ class TransitionRing {
   void note(const TopicPartition& which, const PartitionRegistration* before,
             const PartitionRegistration& after);
   void note_deleted(const TopicImage& topic);
+  void note_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after);
   void clear() { entries_.clear(), next_ = 0; }
 
   // Of one partition, the oldest first, at most the last `most`. Also of topics that had the name before.
+  // The changes of brokers in that time stand between them.
   std::vector<Transition> of(const ClusterImage& image, std::string_view topic, PartitionId partition,
                              size_t most) const;
   size_t size() const { return entries_.size(); }

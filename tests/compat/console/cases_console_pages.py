@@ -136,6 +136,10 @@ def console_follows_a_reassignment(context):
         follow(page, "events-0")
         expect(page.locator(".timeline .changes").first).to_contain_text(re.compile("Leader 1 → 2.*Replicas 2, 1 → 2.*Removing 1 → none"))
         expect(page.locator(".timeline .changes").nth(1)).to_contain_text(re.compile("Replicas 1 → 2, 1.*Adding none → 2"))
+        expect(region(page, "Reassignment steps").get_by_role("row").last).to_contain_text("delete 1, and assign only the target")
+        expect(page.locator(".timeline > li").first.locator(".replica-change")).to_have_text(
+            ["Replica 1 Online → Offline → Deletion started → Deletion successful → Nonexistent", "Replica 2 New → Online"])
+        picture(page, "history-of-a-move")
 
 
 @case()

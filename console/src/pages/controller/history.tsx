@@ -9,6 +9,7 @@ import { brokerList, time } from "../../lib/format";
 import { submitted, TextField } from "../../parts/fields";
 import { Card, Facts, TopicLink } from "../../parts/layout";
 import { Badge, Empty, Loaded } from "../../parts/states";
+import { Table } from "../../parts/table";
 import { describeState } from "./machines";
 import { operationLabel } from "./operations";
 
@@ -41,6 +42,41 @@ function Changes({ before, after }: { before: Shape | undefined; after: Shape })
   );
 }
 
+function ReplicaChanges({ transition }: { transition: Api["Transition"] }): VNode {
+  return (
+    <>
+      {transition.replica_transitions?.map(({ broker, states }) => (
+        <div key={broker} class="replica-change">
+          <span class="muted">Replica {broker}</span> {states.map((state) => describeState(state).label).join(" → ")}
+        </div>
+      ))}
+    </>
+  );
+}
+
+function ReassignmentSteps({ transitions }: { transitions: Api["Transition"][] }): VNode | null {
+  const steps = transitions.flatMap(({ offset, reassignment_steps = [] }) =>
+    reassignment_steps.map((step) => ({ ...step, offset })),
+  );
+  if (!steps.length) return null;
+  return (
+    <Card title="Reassignment steps" aside={<span class="muted">Oldest first</span>}>
+      <Table
+        rows={steps}
+        rowKey={({ offset, step }) => `${offset} ${step}`}
+        columns={[
+          { title: "Step", cell: ({ step }) => step ?? "" },
+          { title: "Replicas", cell: ({ replicas }) => brokerList(replicas) },
+          { title: "Leader", cell: ({ leader }) => (leader < 0 ? "none" : leader) },
+          { title: "ISR", cell: ({ isr }) => brokerList(isr) },
+          { title: "Action", cell: ({ action }) => action },
+          { title: "Record", cell: ({ offset }) => `offset ${offset}` },
+        ]}
+      />
+    </Card>
+  );
+}
+
 function Step({ transition }: { transition: Api["Transition"] }): VNode {
   const { cause, broker, crashed, before, after, record, data, offset } = transition;
   const states = [...new Set(transition.states)];
@@ -56,6 +92,7 @@ function Step({ transition }: { transition: Api["Transition"] }): VNode {
         <time class="muted">{time(transition.at_ms)}</time>
       </header>
       {after && <Changes before={before} after={after} />}
+      <ReplicaChanges transition={transition} />
       {record !== undefined && (
         <details>
           <summary>
@@ -99,6 +136,7 @@ function PartitionHistory({ topic, partition }: { topic: string; partition: numb
               ],
             ]}
           />
+          <ReassignmentSteps transitions={transitions} />
           <Card title="Transitions" aside={<span class="muted">Newest first</span>}>
             {transitions.length ? (
               <ol class="timeline">
@@ -148,7 +186,7 @@ export function History({ address }: { address: Address }): VNode {
         <PartitionHistory key={`${topic} ${partition}`} topic={topic} partition={partition} />
       ) : (
         <Empty title="Choose a partition">
-          Its history shows each change of leader, ISR and replicas, with the cause.
+          Its history shows each change of leader, ISR and replica states, with the cause.
         </Empty>
       )}
     </>

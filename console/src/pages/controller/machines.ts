@@ -40,17 +40,17 @@ function partitionMachine(): Machine {
 }
 
 function replicaMachine(): Machine {
-  const none: State = { name: "NonExistentReplica", label: "Nonexistent", x: 80, y: 160 };
-  const fresh: State = { name: "NewReplica", label: "New", x: 320, y: 92, tone: "info" };
-  const online: State = { name: "OnlineReplica", label: "Online", x: 560, y: 160, tone: "good" };
-  const offline: State = { name: "OfflineReplica", label: "Offline", x: 320, y: 250, tone: "bad" };
-  const started: State = { name: "ReplicaDeletionStarted", label: "Deletion started", x: 560, y: 28, tone: "info" };
-  const deleted: State = { name: "ReplicaDeletionSuccessful", label: "Deletion successful", x: 80, y: 28 };
+  const none: State = { name: "NonExistentReplica", label: "Nonexistent", x: 80, y: 28 };
+  const fresh: State = { name: "NewReplica", label: "New", x: 320, y: 28, tone: "info" };
+  const online: State = { name: "OnlineReplica", label: "Online", x: 560, y: 28, tone: "good" };
+  const offline: State = { name: "OfflineReplica", label: "Offline", x: 560, y: 160, tone: "bad" };
+  const started: State = { name: "ReplicaDeletionStarted", label: "Deletion started", x: 560, y: 292, tone: "info" };
+  const deleted: State = { name: "ReplicaDeletionSuccessful", label: "Deletion successful", x: 80, y: 292 };
   const blocked: State = {
     name: "ReplicaDeletionIneligible",
     label: "Deletion ineligible",
-    x: 80,
-    y: 292,
+    x: 300,
+    y: 160,
     tone: "warn",
   };
   return {
@@ -58,18 +58,16 @@ function replicaMachine(): Machine {
     height: 320,
     states: [none, fresh, online, offline, started, deleted, blocked],
     transitions: [
-      [none, online, "its partition is created or it fills a placeholder, and its broker is active"],
-      [none, offline, "its partition is created or a reassignment adds it, and its broker is fenced"],
-      [none, fresh, "a reassignment adds it"],
-      [fresh, online, "it joins the ISR"],
+      [none, fresh, "its partition is created, a reassignment adds it, or it fills a placeholder"],
+      [fresh, online, "it joins the ISR; at once if no reassignment has added it"],
       [online, fresh, "it leaves the ISR during its reassignment"],
-      [fresh, offline, "its broker is fenced or shuts down"],
+      [fresh, offline, "its broker is fenced or shuts down, or it is removed"],
       [offline, online, "its broker is unfenced"],
       [offline, fresh, "its broker is unfenced before it ever joined the ISR"],
-      [online, offline, "its broker is fenced or shuts down"],
-      [online, started, "it is no longer assigned"],
-      [fresh, started, "its reassignment is cancelled"],
-      [offline, blocked, "it is no longer assigned"],
+      [online, offline, "its broker is fenced or shuts down, or it is removed"],
+      [offline, started, "it is removed, and its broker is active"],
+      [offline, blocked, "it is removed, and its broker is down"],
+      [started, blocked, "its broker goes down before it has applied the removal"],
       [started, deleted, "its broker has applied the removal"],
       [deleted, none, "at once"],
       [blocked, none, "its broker returns and removes the log"],
