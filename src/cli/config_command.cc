@@ -5,6 +5,7 @@
 #include "cli/commands.h"
 #include "client/admin/config_keys.h"
 #include "client/admin/configs.h"
+#include "config/ignored_keys.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {
@@ -169,9 +170,13 @@ Status alter(Session& session, const AlterConfigOptions& options) {
       }
       table.rows.push_back({name});
       const auto old = before.find(resource.resource_name);
-      for (const auto& change : configs)
+      for (const auto& change : configs) {
         session.warn(fmt::format("{} {}: {}", options.kind, name,
                                  change_text(kind, change, old == before.end() ? nullptr : &old->second)));
+        if (kind != ConfigKind::kBroker || resource.resource_name.empty() || !change.value) continue;
+        if (const auto warning = config::one_broker_warning(name, change.name, *change.value))
+          session.warn(*warning);
+      }
     }
   };
   if (!to_any.resources.empty()) {

@@ -71,7 +71,7 @@ std::string other_role_warning(const KeyValue& given, const KeyValue& wanted, st
 
 std::optional<std::string> ignored_key_warning(const KeyValue& given, BrokerValues values,
                                                const NodeRoles& node) {
-  const bool is_for_other_role = (!node.is_controller && contains(kControllerSafetyKeys, given.name)) ||
+  const bool is_for_other_role = (!node.is_controller && is_controller_safety_key(given.name)) ||
                                  (!node.is_broker && contains(kBrokerSafetyKeys, given.name));
   if (is_for_other_role) values.own = nullptr;  // the nodes that read the key do not see this node's values
   const KeyValue wanted = as_dynamic_key(given);
@@ -98,6 +98,22 @@ Values as_dynamic_values(const Properties& properties) {
 
 }  // namespace
 
+bool is_controller_safety_key(std::string_view key) {
+  return contains(kControllerSafetyKeys, key);
+}
+
+std::optional<std::string> one_broker_warning(std::string_view broker, std::string_view key,
+                                              std::string_view value) {
+  const Key* known = is_controller_safety_key(key) ? find_broker_key(key) : nullptr;
+  if (!known || known->update != UpdateMode::kClusterWide) return std::nullopt;
+  return escape_controls(
+      fmt::format("{0} is set for broker {1} alone, so it has no effect unless node {1} is the active "
+                  "controller. Set it for the "
+                  "cluster with `moldau config alter broker default --set {0}`, and run `moldau config alter "
+                  "broker {1} --delete {2}`",
+                  KeyValue{key, known, canonical(known->type, value)}.text(), broker, key));
+}
+
 std::vector<std::string> ignored_key_warnings(const BrokerValues& values, const NodeRoles& node) {
   std::vector<std::string> warnings;
   for (const auto& [name, value] : values.given) {
@@ -107,6 +123,10 @@ std::vector<std::string> ignored_key_warnings(const BrokerValues& values, const 
     if (const auto warning = ignored_key_warning({name, key, canonical(key->type, value)}, values, node))
       warnings.push_back(escape_controls(*warning));
   }
+  for (const std::string_view name : kControllerSafetyKeys)
+    if (const std::string* value = values.own ? values.own->find(std::string(name)) : nullptr)
+      if (auto warning = one_broker_warning(std::to_string(node.id.value), name, *value))
+        warnings.push_back(*std::move(warning));
   return warnings;
 }
 

@@ -4,6 +4,7 @@
 //   a dynamic value wins          any key
 //   only the other role reads it  keys that protect data; brokers and controllers often share a file, so other keys are expected
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,8 +19,15 @@ struct NodeRoles {
   bool is_controller = false;
 };
 
+// Whether the key protects data, and only the active controller reads it.
+bool is_controller_safety_key(std::string_view key);
+
+// For such a key, if it is set dynamically for `broker` alone.
+std::optional<std::string> one_broker_warning(std::string_view broker, std::string_view key,
+                                              std::string_view value);
+
 // At most one warning for each key of `values.given`, with the cause and the remedy. A warning shows only numbers, booleans
-// and a key's fixed choices, because other text may be secret.
+// and a key's fixed choices, because other text may be secret. The one_broker_warning()s of `values.own` follow.
 std::vector<std::string> ignored_key_warnings(const BrokerValues& values, const NodeRoles& node);
 
 // The same, with the dynamic values as plain maps.

@@ -26,6 +26,16 @@ TEST(IgnoredKeys, NamesTheDynamicValueThatWins) {
                   .ends_with("alter broker 1 --set max.connections=5`\n"));
 }
 
+TEST(IgnoredKeys, WarnsOfAControllersKeyThatIsSetForOneBroker) {
+  for (const std::string key : {"enable.under.replicated.topic.creation", "unclean.leader.election.enable"}) {
+    const std::string warning = ignored({}, {}, {{key, "true"}});
+    EXPECT_TRUE(warning.starts_with(key + "=true is set for broker 1 alone")) << warning;
+    EXPECT_NE(warning.find("`moldau config alter broker default --set " + key + "=true`"), warning.npos);
+    EXPECT_EQ(ignored({}, {{key, "true"}}), "");
+  }
+  EXPECT_EQ(ignored({}, {}, {{"max.connections", "6"}}), "");
+}
+
 TEST(IgnoredKeys, CoversEveryDynamicNumber) {
   int checked = 0;
   for (const Key& key : broker_keys()) {

@@ -13,6 +13,7 @@
 #include "cli/command_line.h"
 #include "cli/security/password_input.h"
 #include "client/admin/config_keys.h"
+#include "config/ignored_keys.h"
 
 namespace moldau::cli {
 namespace {
@@ -68,8 +69,12 @@ class FileApplier {
 
   void warn_of_doubtful_names(const ClusterSpec& wanted) {
     for (const auto& [name, resource] : wanted.resources)
-      for (const auto& [key, setting] : resource.config)
+      for (const auto& [key, setting] : resource.config) {
         if (const auto warning = unknown_key_warning(name.first, key)) warn(setting.line, *warning);
+        if (name.first != ConfigKind::kBroker || name.second.empty()) continue;
+        if (const auto warning = config::one_broker_warning(name.second, key, setting.value.value_or("")))
+          warn(setting.line, *warning);
+      }
     std::set<std::string_view> principals;
     for (const auto& [acl, line] : wanted.acls)
       if (principals.insert(acl.principal).second && acl.principal.rfind("User:") != 0)

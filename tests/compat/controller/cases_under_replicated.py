@@ -198,3 +198,12 @@ def s1_s2_s9_s10_s11_a_place_is_filled_when_a_broker_joins(context):
     assert log.count(f"all placeholder replicas are filled in: topic {name}") == 1
     verify(cluster, load, once=True)
     cluster.stop()
+
+
+@case()
+def the_option_for_one_broker_gets_a_warning_with_the_command_for_the_cluster(context):
+    broker = context.broker
+    command = f"moldau config alter broker default --set {OPTION}=true"
+    assert command in moldau(broker, "config", "alter", "broker", "1", "--set", f"{OPTION}=true").stderr
+    broker.process.wait_for_line(command, 30)  # for those who use Kafka's tool
+    assert "alone" not in moldau(broker, *command.split()[1:]).stderr
