@@ -38,9 +38,12 @@ Status RequestedAcks::check(const ClusterImage& image, const TopicImage& topic,
                             const PartitionRegistration& partition) const {
   if (acks_ < -1) return fail(ErrorCode::kInvalidRequiredAcks);
   if (acks_ >= 2 && quorum_required_acks(image, topic.name) == 0)
-    return fail(
-        ErrorCode::kInvalidRequiredAcks,
-        fmt::format("acks={} needs quorum.required.acks on the topic. Set that, or use acks=all.", acks_));
+    return fail(ErrorCode::kInvalidRequiredAcks,
+                fmt::format("acks={} needs quorum.required.acks on the topic. Set that, or use acks=all. To "
+                            "let producers choose on "
+                            "all topics (KIP-250), set the cluster's defaults quorum.required.acks=2 and "
+                            "quorum.acks.opt.in=true.",
+                            acks_));
   if (copies_ > static_cast<int>(partition.replicas.size()))
     return fail(ErrorCode::kInvalidRequiredAcks,
                 fmt::format("The producer requests {} copies, but the replication factor is {}. Lower {}.",

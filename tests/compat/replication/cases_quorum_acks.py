@@ -161,7 +161,7 @@ def s52_s55_quorum_settings_that_cannot_work_are_refused(context):
     leader, ordinary = cluster.brokers[1], context.topic("ordinary")
     create(cluster, ordinary, [1, 2, 3])
     topic = quorum_topic(context, cluster)
-    for name, acks, advice in ((ordinary, 2, "quorum.required.acks"), (topic, 4, "replication factor is 3")):
+    for name, acks, advice in ((ordinary, 2, "quorum.required.acks=2 and quorum.acks.opt.in=true"), (topic, 4, "replication factor is 3")):
         refused = produce(leader, name, acks=acks)
         assert refused["error_code"] == INVALID_REQUIRED_ACKS and advice in refused["error_message"], refused
     for command in (["config", "alter", "topic", topic, "--set", "quorum.required.acks=4"],
