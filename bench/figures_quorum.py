@@ -32,16 +32,16 @@ def enable_feature(subject: ClusterSubject) -> None:
 
 
 @contextlib.contextmanager
-def stalling_follower(subject: ClusterSubject) -> Iterator[None]:
-    """Stops a node that is neither the leader nor the active controller for 1 s of every 3."""
-    follower = subject.cluster.brokers[3 if _controller_of(subject.port)[0] != 3 else 2].process
+def stalling_node(subject: ClusterSubject) -> Iterator[None]:
+    """Stops a node that is neither node 1 nor the active controller for 1 s of every 3."""
+    node = subject.cluster.brokers[3 if _controller_of(subject.port)[0] != 3 else 2].process
     done = threading.Event()
 
     def stall() -> None:
         while not done.wait(RUN_S):
-            follower.signal(signal.SIGSTOP)
+            node.signal(signal.SIGSTOP)
             done.wait(STALL_S)
-            follower.signal(signal.SIGCONT)
+            node.signal(signal.SIGCONT)
     thread = threading.Thread(target=stall)
     thread.start()
     try:
@@ -56,25 +56,28 @@ class Variant:
     broker: str
     quorum: bool
     stalls: bool = False
+    leads: bool = False  # each node leads a third of the partitions; otherwise node 1 leads all
 
     @property
     def name(self) -> str:
         return f"{'Moldau' if self.broker == 'moldau' else 'Apache Kafka'}, {'quorum.required.acks=2' if self.quorum else 'acks=all'}"
 
     def timeline(self, setting: Setting) -> pathlib.Path:
-        return setting.folder / f"timeline-{self.broker}-{self.quorum}-{self.stalls}"
+        return setting.folder / f"timeline-{self.broker}-{self.quorum}-{self.stalls}-{self.leads}"
 
 
 results: dict[Variant, list[dict[str, float]]] = collections.defaultdict(list)  # of latency(), one for each run
 
 
 def variants(broker: str) -> list[Variant]:
-    return [Variant(broker, quorum, stalls) for quorum in ((False, True) if broker == "moldau" else (False,)) for stalls in (False, True)]
+    """The last one gives the figure `quorum`."""
+    return [Variant(broker, quorum, stalls, leads) for quorum in ((False, True) if broker == "moldau" else (False,))
+            for stalls, leads in ((False, False), (True, True), (True, False))]
 
 
 def open_loop(subject: ClusterSubject, variant: Variant, secs: float, *arguments: object) -> dict[str, float]:
-    topic = subject.fresh_topic(configs=QUORUM if variant.quorum else None)
-    with stalling_follower(subject) if variant.stalls else contextlib.nullcontext():
+    topic = subject.fresh_topic(leader=None if variant.leads else 1, configs=QUORUM if variant.quorum else None)
+    with stalling_node(subject) if variant.stalls else contextlib.nullcontext():
         result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, [*OPEN, *arguments], secs))
     return {**result, "cpu": cpu / millions(result)}
 
@@ -90,11 +93,12 @@ def spread(values: Sequence[float], digits: int) -> str:
 
 
 def note_latencies() -> None:
-    notes.extend(["", "| topic | stalls | produce p50, ms | produce p99.9, ms | produce to consume p99.9, ms |",
+    notes.extend(["", "| topic | the paused node | produce p50, ms | produce p99.9, ms | produce to consume p99.9, ms |",
                   "| --- | --- | ---: | ---: | ---: |"])
     for variant, runs in results.items():
         cells = [spread([result[key] for result in runs], 0 if runs[0][key] > 100 else 2) for key in ("p50_ms", "p999_ms", "consume_p999_ms")]
-        notes.append(f"| {variant.name} | {'yes' if variant.stalls else 'no'} | {' | '.join(cells)} |")
+        paused = "leads a third" if variant.leads else "leads nothing" if variant.stalls else "none"
+        notes.append(f"| {variant.name} | {paused} | {' | '.join(cells)} |")
     notes.extend(["", f"At least {min(result['samples'] for runs in results.values() for result in runs):,} samples a run."])
 
 
@@ -117,7 +121,7 @@ def latency(setting: Setting) -> Any:
     runs = _in_turn(setting, warm_and_stop, measure)
     note_latencies()
     if options["plot"]:
-        stalled = sorted((variant for variant in results if variant.stalls), key=lambda variant: variant.broker)
+        stalled = sorted((variant for variant in results if variant.stalls and not variant.leads), key=lambda variant: variant.broker)
         latency_plot.draw(options["plot"], f"One of two followers stops for {STALL_S} s of every {STALL_S + RUN_S}",
                           {variant.name: variant.timeline(setting) for variant in stalled})
     return runs

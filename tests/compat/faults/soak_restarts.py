@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A cluster of three is restarted node by node, again and again, under a steady load with acks=all and min.insync.replicas=2:
-without creations, with topics and partitions created all the time (enable.under.replicated.topic.creation), and the same on Apache
-Kafka. Prints how long producers waited, and how many creations failed.
+without creations, with topics and partitions created all the time (with and without enable.under.replicated.topic.creation), and the
+same on Apache Kafka. Prints how long producers waited, and how many creations failed.
 
   soak_restarts.py [--rounds N] [--only NAME]      ./dev soak restarts does it
 """
@@ -52,9 +52,9 @@ class Result:
                 f"{statistics.median(self.stopped_s):.1f} | {statistics.median(self.back_s):.1f} |")
 
 
-def restarted(context, kind, rounds, creating, subject):
+def restarted(context, kind, rounds, creating, option, subject):
     cluster = Cluster(context, [kind] * REPLICAS, controller=None, properties={"min.insync.replicas": "2"},
-                      overrides={OPTION: "true"} if kind == "moldau" else {}).start()
+                      overrides={OPTION: "true"} if option else {}).start()
     name = context.topic("load")
     rdkafka.create(cluster, name, PARTITIONS, replicas=REPLICAS)
     cluster.in_sync(name, REPLICAS)
@@ -70,7 +70,7 @@ def restarted(context, kind, rounds, creating, subject):
                 made = len(creations.topics) if creations else 0
                 stopped_s.append(broker.stop())
                 load.wait_for(AWAY)
-                if creations and kind == "moldau":
+                if creations and option:
                     seen += len(vacancies(cluster, creations.topics[made:-1]))
                 again = time.monotonic()
                 broker.start()
@@ -83,27 +83,29 @@ def restarted(context, kind, rounds, creating, subject):
     took = time.monotonic() - began
     failed = creations.failures if creations else []
     verify(cluster, load, once=True)
-    if kind == "moldau":
+    if option:
         filled(cluster, topics)
     cluster.stop()
-    result = Result(subject, rounds * REPLICAS, took, len(topics), failed, seen, load.took_ms, load.refused, stopped_s, back_s)
+    result = Result(subject, rounds * REPLICAS, took, len(topics) + (creations.grown if creations else 0), failed, seen, load.took_ms, load.refused, stopped_s, back_s)
     print("  " + result.row(), flush=True)
     return result
 
 
-HEAD = ("| | restarts | topics created | failed | seen with vacancies | records | refused | half within ms | 99 % | 99.9 % | at most | a stop, s | "
+HEAD = ("| | restarts | creations | failed | seen with vacancies | records | refused | half within ms | 99 % | 99.9 % | at most | a stop, s | "
         "until in sync, s |\n"
         "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
-SUBJECTS = {"moldau": ("moldau", False, "Moldau"), "moldau_creating": ("moldau", True, "Moldau, with creations"),
-            "kafka": ("kafka", False, "Apache Kafka"), "kafka_creating": ("kafka", True, "Apache Kafka, with creations")}
+# The kind of node, whether topics are created, whether the option is on, and the row's title.
+SUBJECTS = {"moldau": ("moldau", False, True, "Moldau"), "moldau_creating": ("moldau", True, True, "Moldau, with creations"),
+            "moldau_without_option": ("moldau", True, False, "Moldau, with creations, without the option"),
+            "kafka": ("kafka", False, False, "Apache Kafka"), "kafka_creating": ("kafka", True, False, "Apache Kafka, with creations")}
 
 
 def soak(name, rounds, folder):
     """Runs and checks one subject, and returns its row of the table."""
-    kind, creating, subject = SUBJECTS[name]
+    kind, creating, option, subject = SUBJECTS[name]
     with cases.Context(argparse.Namespace(broker=kind), folder, f"soak_{name}") as context:
-        result = restarted(context, kind, rounds, creating, subject)
-    if kind == "moldau":
+        result = restarted(context, kind, rounds, creating, option, subject)
+    if option:
         assert not result.failed, result.failed[:3]
         assert not result.refused, f"{len(result.refused)} records were refused: {set(result.refused)}"
         assert not creating or result.with_vacancies, "none was created while a node was away"
