@@ -314,7 +314,7 @@ def _controller_of(port):
     return answer["leader_id"], answer["leader_epoch"], answer["high_watermark"]
 
 
-def _failover(subject, configs=None, ms_since_fencing=None):
+def _failover(subject, configs=None, ms_since_fencing=None, before_kill=None):
     """A leader of 1,000 partitions is killed that isn't the active controller: from the first partition that it no longer leads
     until each has acknowledged a produce with acks=-1. `ms_since_fencing(topic, victim)` replaces that start by a more exact one."""
     victim = next(n for n in (1, 2, 3) if n != _controller_of(subject.port)[0])
@@ -341,6 +341,8 @@ def _failover(subject, configs=None, ms_since_fencing=None):
                 except (OSError, Closed):
                     continue
                 left -= {p["index"] for p in answer["responses"][0]["partition_responses"] if p["error_code"] == 0}
+    if before_kill:
+        before_kill()
     subject.cluster.brokers[victim].kill9()
     _asked_until(lambda: any(leader != victim for leader in leaders().values()))
     began = time.monotonic()

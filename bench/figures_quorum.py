@@ -17,8 +17,10 @@ import latency_plot
 from figures import Figure, Setting, loadgen, millions, notes, with_cpu
 from figures_cluster import LED, OPEN, THAWED_SECS, ClusterSubject, _controller_of, _failover, _in_turn, _warm
 from harness.broker import MOLDAU
-from harness.client import call
+from harness.client import Connection, call
+from harness.metadata_log import MetadataLog
 from harness.processes import run
+from harness.waiting import wait_until
 
 QUORUM = {"quorum.required.acks": "2"}
 STALL_S, RUN_S = 1, 2
@@ -159,7 +161,7 @@ def cpu(setting: Setting) -> Any:
 
 
 def controller_admin(subject: ClusterSubject) -> str:
-    return f"127.0.0.1:{subject.cluster.brokers[_controller_of(subject.port)[0]].admin_port}"
+    return f"127.0.0.1:{subject.cluster.brokers[_controller_of(subject.cluster.any_alive().port)[0]].admin_port}"
 
 
 def clean_elections(subject: ClusterSubject) -> int:
@@ -175,10 +177,26 @@ def ms_since_fencing(subject: ClusterSubject, topic: str, broker: int) -> float:
     return now_ms - next(int(t["at_ms"]) for t in transitions if t["after"]["leader"] != broker)
 
 
+def await_slack(subject: ClusterSubject) -> None:
+    """A new partition is elected from log ends only once its leader has proposed slack."""
+    with Connection(subject.cluster.brokers[_controller_of(subject.port)[0]].controller_port) as connection:
+        log, with_slack = MetadataLog(connection), set[int]()
+
+        def all_have_slack() -> bool:
+            for record in log.follow():
+                if record.name == "Topic":
+                    with_slack.clear()
+                elif record.name == "PartitionChange" and record.fields.get("slack", -1) > 0:
+                    with_slack.add(record.fields["partition_id"])
+            return len(with_slack) == LED
+        wait_until(all_have_slack, 60, "slack for each partition")
+
+
 def failover(setting: Setting) -> Any:
     def measure(subject: ClusterSubject, quorum: bool) -> float:
         before = clean_elections(subject)
-        took = float(_failover(subject, QUORUM if quorum else None, functools.partial(ms_since_fencing, subject)))
+        took = float(_failover(subject, QUORUM if quorum else None, functools.partial(ms_since_fencing, subject),
+                               functools.partial(await_slack, subject) if quorum else None))
         elected = clean_elections(subject) - before
         assert elected == (LED if quorum else 0), f"{elected} leaders were elected from log ends"
         return took
