@@ -129,6 +129,9 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
       ->add_option("--log-format", start.log_format,
                    "format of the node's output; overrides moldau.log.format")
       ->check(CLI::IsMember({"text", "json"}));
+  start_app->add_flag("--container", start.in_container,
+                      "as in the image: the admin port listens on all addresses by default, and the node "
+                      "prints Kafka's ready lines");
 
   std::vector<Subcommand> commands;
   commands = subcommands(start.environment, [&] { return program_syntax(app, commands); });

@@ -137,9 +137,11 @@ class NodeOptionsReader {
     TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
     TRY_ASSIGN(config::Properties given, resolve(environment));
     // An environment that says what the node's roles are stands for a whole file, as in Kafka's container.
-    if (command_.file.empty() && !environment.properties.contains("process.roles"))
-      given = server::default_properties(std::move(given));
-    checked = server::check_node_options(std::move(given));
+    const bool is_single_node = command_.file.empty() && !environment.properties.contains("process.roles");
+    checked = server::check_node_options(is_single_node ? server::default_properties(given) : given);
+    // The variables of a broker in ZooKeeper mode have no controller listener. Report the mode, not that consequence.
+    if (is_single_node && !checked.errors.empty() && given.contains("zookeeper.connect"))
+      checked = server::check_node_options(std::move(given));
     server::NodeOptions& options = checked.options;
     if (options.metadata_log_dir.empty()) return {};  // an error names the directories already
     for (const std::string& directory : options.log_dirs) TRY(check_latin1_directory(directory));

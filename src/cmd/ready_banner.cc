@@ -85,4 +85,10 @@ std::string ready_banner(const server::Node& node, bool one_line) {
   return "\n" + banner + "\n";
 }
 
+std::array<std::string, 2> kafka_ready_lines(BrokerId node) {
+  return {fmt::format("[KafkaRaftServer nodeId={}] Kafka Server started (kafka.server.KafkaRaftServer)",
+                      node.value),
+          fmt::format("[KafkaServer id={}] started (kafka.server.KafkaServer)", node.value)};
+}
+
 }  // namespace moldau::cmd

@@ -61,6 +61,13 @@ size_t raise_descriptor_limit() {
   return limit.rlim_cur;
 }
 
+// A port that a container publishes does not reach loopback. Commands look the address up with DescribeConfigs.
+void open_default_admin_port(server::NodeOptions& options) {
+  if (!options.admin_listener || !options.is_admin_listener_default) return;
+  options.admin_listener->host.clear();
+  options.given.emplace(server::kAdminListenerKey, fmt::format(":{}", options.admin_listener->port));
+}
+
 #ifdef MOLDAU_PLANTED_BUGS
 // A build with planted bugs makes the one whose number the environment names.
 void choose_planted_bug() {
@@ -86,6 +93,7 @@ int run_start(const StartCommand& command) {
   if (!options) return report_failure({.json = wants_json_log(configuration)}, options.error().message);
   const io::LogStyle style{options->text(server::kLogFormatKey) == "json", options->node_id.value};
   options->version = kVersion;
+  if (command.in_container) open_default_admin_port(*options);
   const auto serde = open_console_serde(*options);
   if (!serde) return report_failure(style, serde.error().message);
 
@@ -128,6 +136,9 @@ int run_start(const StartCommand& command) {
     was_running = true;
     if (may_be_replaced) control_watch.start(*node->inside().partitions);
     runtime->output().write(as_output(style, io::Level::kInfo, ready_banner(*node, style.json)));
+    if (command.in_container)
+      for (const std::string& line : kafka_ready_lines(node->options().node_id))
+        runtime->output().write(as_output(style, io::Level::kInfo, line));
     notify("READY=1");
   };
   events.on_stopped = [&](const Status& closed) {

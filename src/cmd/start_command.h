@@ -11,6 +11,7 @@ struct StartCommand {
   std::vector<std::string> overrides;         // key=value
   std::string log_format;                     // overrides moldau.log.format, unless it is empty
   std::vector<std::string_view> environment;  // NAME=value: between the file and the overrides
+  bool in_container = false;
 };
 
 // Returns the process's exit code: 0 after a clean stop.

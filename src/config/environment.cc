@@ -127,18 +127,19 @@ void take_cluster_id(std::string_view name, std::string_view value, Environment&
   if (!out.cluster_id || name == "CLUSTER_ID") out.cluster_id = value;
 }
 
-Status finish_listeners(Environment& out) {
+// Apache's and Confluent's images refuse advertised listeners on a controller. Bitnami's takes them.
+Status finish_listeners(Environment& out, bool is_bitnami) {
   const auto text = [&](std::string_view key) {
     const auto at = out.properties.find(key);
     return at == out.properties.end() ? std::string() : at->second;
   };
   const std::string advertised = text("advertised.listeners");
   if (text("process.roles") == "controller") {
-    if (!advertised.empty())
+    if (!advertised.empty() && !is_bitnami)
       return fail(ErrorCode::kInvalidConfig,
                   "KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller. Remove it from the "
                   "environment.");
-    out.properties.erase("advertised.listeners");
+    if (advertised.empty()) out.properties.erase("advertised.listeners");
   } else if (!advertised.empty() && text("listeners").empty()) {
     out.properties.insert_or_assign("listeners", on_all_addresses(advertised));
   }
@@ -170,7 +171,7 @@ Result<Environment> read_environment(std::span<const std::string_view> variables
   }
   for (auto& [key, value] : preferred) out.properties.insert_or_assign(key, std::move(value));
   for (auto& [key, value] : out.properties) decode_variable(key, value, out.warnings);
-  TRY(finish_listeners(out));
+  TRY(finish_listeners(out, preferred.contains("advertised.listeners")));
   return out;
 }
 

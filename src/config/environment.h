@@ -25,8 +25,8 @@ struct Environment {
 };
 
 // `variables`: NAME=value each. Those for the JVM and for the image's own scripts are left out. Where listeners
-// aren't given, they are the advertised ones on all addresses. INVALID_CONFIG: a controller with advertised
-// listeners.
+// aren't given, they are the advertised ones on all addresses. INVALID_CONFIG: a controller with
+// KAFKA_ADVERTISED_LISTENERS.
 Result<Environment> read_environment(std::span<const std::string_view> variables);
 
 }  // namespace moldau::config

@@ -68,6 +68,9 @@ TEST(Environment, ListenersFollowTheAdvertisedOnes) {
   env = read({"KAFKA_ADVERTISED_LISTENERS=", "KAFKA_PROCESS_ROLES=controller"});
   ASSERT_TRUE(env);
   EXPECT_FALSE(env->properties.contains("advertised.listeners"));
+  env = read({"KAFKA_CFG_ADVERTISED_LISTENERS=CONTROLLER://c:9093", "KAFKA_CFG_PROCESS_ROLES=controller"});
+  ASSERT_TRUE(env);
+  EXPECT_EQ(env->properties.at("advertised.listeners"), "CONTROLLER://c:9093");
 }
 
 TEST(Environment, EscapesCountWhereTheLiteralValueCannotBeMeant) {

@@ -46,7 +46,7 @@ Status AdminSide::on_bound(const io::IoResult<io::Endpoint>& bound) {
     return {};
   }
   const std::string at = options_.admin_listener->text();
-  if (options_.is_set(kAdminListenerKey))
+  if (!options_.is_admin_listener_default)
     return fail(
         ErrorCode::kInvalidConfig,
         fmt::format("{}: {}. Stop the process that uses the address, or set another address or `none`.",

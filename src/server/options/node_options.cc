@@ -379,7 +379,8 @@ Status check_audit_log(NodeOptions& options) {
 Status read_admin_listener(NodeOptions& options) {
   constexpr std::string_view kDefault = "127.0.0.1:9404";  // where JMX exporters are looked for
   const auto given = options.given.find(kAdminListenerKey);
-  const std::string_view text = given == options.given.end() ? kDefault : std::string_view(given->second);
+  options.is_admin_listener_default = given == options.given.end();
+  const std::string_view text = options.is_admin_listener_default ? kDefault : given->second;
   if (text == "none" || text.empty()) return {};
   TRY_ASSIGN(options.admin_listener, parse_address(kAdminListenerKey, text, text));
   return {};
@@ -401,7 +402,7 @@ Status check_admin_port(NodeOptions& options) {
     std::string message =
         fmt::format("{} ({}) has the same port as the listener {}. Set it to another port or `none`.",
                     kAdminListenerKey, admin.text(), listener.name);
-    if (is_certain && options.is_set(kAdminListenerKey)) return invalid_config(std::move(message));
+    if (is_certain && !options.is_admin_listener_default) return invalid_config(std::move(message));
     options.warnings.push_back(std::move(message));
   }
   return {};

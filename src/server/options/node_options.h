@@ -37,8 +37,9 @@ struct NodeOptions {
   std::string metadata_log_dir;                     // one of them
   std::optional<std::string> rack;
   std::optional<io::Endpoint> admin_listener;
-  std::string version = "unknown";  // of this program; whoever starts the node knows it
-  size_t descriptor_limit = 0;      // of the process, likewise; 0: none
+  bool is_admin_listener_default = true;  // if so, the node starts even if the port is in use
+  std::string version = "unknown";        // of this program; whoever starts the node knows it
+  size_t descriptor_limit = 0;            // of the process, likewise; 0: none
   // The arguments that give `moldau storage` this configuration, for commands in error messages.
   std::string config_arguments;
 
