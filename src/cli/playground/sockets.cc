@@ -75,13 +75,14 @@ Instant monotonic_now() {
   return Instant(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-Result<ReservedPort> reserve_port() {
+Result<ReservedPort> reserve_port(int wanted) {
   io::Descriptor socket = reusing_socket();
-  sockaddr_in address = loopback_socket_address(0);
+  sockaddr_in address = loopback_socket_address(wanted);
   socklen_t size = sizeof address;
   auto* name = reinterpret_cast<sockaddr*>(&address);
   if (!socket || ::bind(socket.get(), name, size) != 0 || ::getsockname(socket.get(), name, &size) != 0)
-    return errno_error("cannot find a free port on 127.0.0.1");
+    return errno_error(wanted == 0 ? "cannot find a free port on 127.0.0.1"
+                                   : "cannot listen on " + loopback_address(wanted));
   return ReservedPort{std::move(socket), ntohs(address.sin_port)};
 }
 

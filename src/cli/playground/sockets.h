@@ -19,7 +19,7 @@ struct ReservedPort {
   io::Descriptor socket;
   int number = 0;
 };
-Result<ReservedPort> reserve_port();
+Result<ReservedPort> reserve_port(int wanted = 0);  // 0: the system chooses
 
 Result<io::Descriptor> listen_on_loopback(int port);  // does not block
 // Connecting, sending and receiving each block for at most `limit`. Invalid if there is no connection.

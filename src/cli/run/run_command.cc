@@ -1,10 +1,12 @@
 #include "cli/run/run_command.h"
 
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <fstream>
 #include <ostream>
@@ -23,10 +25,30 @@ namespace {
 
 using playground::Supervisor;
 
-constexpr int kSignalCodeBase = 128;  // as in a shell
+constexpr int kMaxPort = 65535;
+
+// How a process ends: with an exit code, or by a signal.
+struct Ending {
+  int code = kDone;
+  int signal = 0;
+};
+
+// A shell continues its script after Ctrl-C unless the program has died of SIGINT. An exit code of 130 does not count.
+int end_by_signal(int number) {
+  constexpr int kSignalCodeBase = 128;  // as in a shell
+  ::prctl(PR_SET_DUMPABLE, 0);          // a core file of this process would replace that of the command
+  std::signal(number, SIG_DFL);
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, number);
+  ::sigprocmask(SIG_UNBLOCK, &signals, nullptr);
+  (void)std::raise(number);
+  return kSignalCodeBase + number;  // the first process of a container cannot signal itself
+}
 
 struct RunOptions {
   int nodes = 1;
+  int port = 0;  // 0: the system chooses
   bool keep = false;
   std::vector<std::string> topics, overrides, command;
   std::string file;
@@ -45,6 +67,9 @@ void add_run_options(CLI::App& app, RunOptions& options) {
                  "the number of nodes; `moldau playground kill 2` and its like control them")
       ->check(CLI::IsMember({1, playground::kNodeCount}))
       ->capture_default_str();
+  app.add_option("--port", options.port,
+                 "the port of node 1 for clients; further nodes take the next ones; default: free ports")
+      ->check(CLI::Range(1, kMaxPort).description(""));
   app.add_option("--override", options.overrides, "key=value for all nodes; may be repeated")
       ->allow_extra_args(false);
   app.add_flag("--keep", options.keep, "keep the folder with the nodes' data and logs");
@@ -55,41 +80,70 @@ class TestRun {
   TestRun(const RunOptions& options, std::ostream& out, std::function<void(const std::string&)> warn)
       : options_(options), out_(out), warn_(std::move(warn)) {}
 
-  Result<int> run() {
+  Result<Ending> run() {
     TRY(prepare());
     if (options_.keep) warn_("the data and logs stay in " + folder_.path());
+    Result<Ending> ending = serve();
+    // A node on a full disk cannot log why it fails.
+    if (!ending || ending->code != kDone)
+      if (const Status space = folder_.check_space(); !space) warn_(space.error().message);
+    return ending;
+  }
+
+ private:
+  Result<Ending> serve() {
     Supervisor supervisor(setup_, {[](const std::string& /*change*/) {}, warn_});
     TRY(supervisor.start_nodes());
     repeat_warnings_about_overrides();
     TRY(create_topics(supervisor));
-    if (!options_.file.empty()) TRY(apply_file(supervisor));
-    if (supervisor.stop_signal() != 0) return kSignalCodeBase + supervisor.stop_signal();
+    if (supervisor.stop_signal() != 0) return Ending{.signal = supervisor.stop_signal()};
+    if (!options_.file.empty()) {
+      TRY_ASSIGN(const Ending applied, apply_file(supervisor));
+      if (applied.signal != 0) return applied;
+      if (applied.code != kDone) return fail(ErrorCode::kInvalidConfig, options_.file + " was not applied");
+    }
     if (!options_.command.empty()) return serve_command(supervisor);
     print(out_, Format::kJson, describe_nodes(supervisor.snapshot(), folder_.path()));
     // Not PR_SET_PDEATHSIG: it comes when the parent's thread ends.
     if (out_.flush()) supervisor.serve([this] { return ::getppid() != parent_; });
-    return kDone;
+    return Ending();
   }
 
- private:
   Status prepare() {
     for (const std::string& text : options_.topics) {
       TRY_ASSIGN(topics_.emplace_back(), parse_wanted_topic(text));
     }
     TRY(playground::check_overrides(options_.overrides));
     TRY_ASSIGN(setup_.program, playground::path_of_this_program());
+    if (options_.port + options_.nodes - 1 > kMaxPort)
+      return invalid_request("--port " + std::to_string(options_.port) +
+                             ": leaves no port for the last node");
     TRY(folder_.create(options_.keep));
     setup_.folder = folder_.path();
     setup_.overrides = options_.overrides;
     setup_.properties = test_properties(options_.nodes);
+    return reserve_ports();
+  }
+
+  // The brokers' ports come first, so that the system does not choose one that --port names.
+  Status reserve_ports() {
     setup_.ports.chosen.resize(static_cast<size_t>(options_.nodes));
+    int offset = 0;
     for (playground::NodePorts& node : setup_.ports.chosen) {
-      for (int* port : {&node.broker, &node.controller, &node.admin}) {
-        TRY_ASSIGN(ports_.emplace_back(), playground::reserve_port());
-        *port = ports_.back().number;
-      }
+      TRY_ASSIGN(node.broker, reserve(options_.port == 0 ? 0 : options_.port + offset++));
+    }
+    for (playground::NodePorts& node : setup_.ports.chosen) {
+      TRY_ASSIGN(node.controller, reserve(0));
+      TRY_ASSIGN(node.admin, reserve(0));
     }
     return {};
+  }
+
+  Result<int> reserve(int wanted) {
+    auto port = playground::reserve_port(wanted);
+    if (!port && wanted != 0) port.error().message += ". Choose another --port, or leave it out";
+    TRY_ASSIGN(ports_.emplace_back(), std::move(port));
+    return ports_.back().number;
   }
 
   // Such as a misspelt key. Nobody reads the log of a test run.
@@ -124,7 +178,7 @@ class TestRun {
   }
 
   // Unlike the other clients, this one has the caller's directory and variables, and prints its errors.
-  Status apply_file(Supervisor& supervisor) const {
+  Result<Ending> apply_file(Supervisor& supervisor) const {
     playground::ChildProcess command;
     TRY(command.start({setup_.program, "apply", "--timeout=60",
                        "--bootstrap-server=" + bootstrap_servers(setup_.ports), "--", options_.file},
@@ -132,11 +186,10 @@ class TestRun {
                         const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
                         return nowhere >= 0 && ::dup2(nowhere, STDOUT_FILENO) >= 0;
                       }));
-    if (exit_code_of(supervisor, command) == kDone) return {};
-    return fail(ErrorCode::kInvalidConfig, options_.file + " was not applied");
+    return await_end(supervisor, command);
   }
 
-  Result<int> serve_command(Supervisor& supervisor) {
+  Result<Ending> serve_command(Supervisor& supervisor) {
     playground::ChildProcess command;
     TRY(command.start(options_.command, [this] {
       folder_.release();  // it may leave daemons behind, as build tools do
@@ -144,17 +197,17 @@ class TestRun {
              ::setenv("KAFKA_BOOTSTRAP_SERVERS", bootstrap_servers(setup_.ports).c_str(), 1) == 0 &&
              ::setenv(playground::kRunFolderVariable, folder_.path().c_str(), 1) == 0;
     }));
-    return exit_code_of(supervisor, command);
+    return await_end(supervisor, command);
   }
 
-  static int exit_code_of(Supervisor& supervisor, playground::ChildProcess& command) {
+  static Ending await_end(Supervisor& supervisor, playground::ChildProcess& command) {
     int status = 0;
     const auto has_ended = [&] {
       status = command.update().value_or(0);
       return command.pid() == 0;
     };
     supervisor.serve(has_ended, &command);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : kSignalCodeBase + WTERMSIG(status);
+    return WIFEXITED(status) ? Ending{.code = WEXITSTATUS(status)} : Ending{.signal = WTERMSIG(status)};
   }
 
   const RunOptions& options_;
@@ -183,12 +236,12 @@ int run_command(std::span<const std::string> args, std::ostream& out, std::ostre
     return kWrongUse;
   }
   if (dashes != args.end()) options.command.assign(dashes + 1, args.end());
-  const Result<int> code = TestRun(options, out, warn).run();
-  if (code) return *code;
-  warn(code.error().message);
-  if (code.error().code == ErrorCode::kBrokerNotAvailable && !options.keep)
+  const Result<Ending> ending = TestRun(options, out, warn).run();
+  if (ending) return ending->signal == 0 ? ending->code : end_by_signal(ending->signal);
+  warn(ending.error().message);
+  if (ending.error().code == ErrorCode::kBrokerNotAvailable && !options.keep)
     warn("add --keep to read the whole log");
-  return code.error().code == ErrorCode::kInvalidRequest ? kWrongUse : kRefused;
+  return ending.error().code == ErrorCode::kInvalidRequest ? kWrongUse : kRefused;
 }
 
 CommandSyntax syntax() {

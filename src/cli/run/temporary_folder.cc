@@ -1,5 +1,7 @@
 #include "cli/run/temporary_folder.h"
 
+#include <fmt/format.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 
 #include <array>
@@ -39,20 +41,37 @@ TemporaryFolder::~TemporaryFolder() {
 
 Status TemporaryFolder::create(bool keep) {
   const char* given = std::getenv("TMPDIR");
-  TRY_ASSIGN(const std::string parent, playground::resolve_folder(given && *given ? given : "/tmp"));
-  path_ = parent + "/moldau-run-XXXXXX";
+  TRY_ASSIGN(parent_, playground::resolve_folder(given && *given ? given : "/tmp"));
+  TRY(check_space());
+  path_ = parent_ + "/moldau-run-XXXXXX";
   sigset_t all, before;
   sigfillset(&all);
   ::sigprocmask(SIG_BLOCK, &all, &before);  // the deleter keeps them blocked
   Status created;
   if (!::mkdtemp(path_.data())) {
-    created = playground::errno_error("set TMPDIR to another folder: cannot write in " + parent);
+    created = playground::errno_error("set TMPDIR to another folder: cannot write in " + parent_);
   } else if (!keep) {
     created = start_deleter();
     if (!created) ::rmdir(path_.c_str());
   }
   ::sigprocmask(SIG_SETMASK, &before, nullptr);
   return created;
+}
+
+Status TemporaryFolder::check_space() const {
+  constexpr uint64_t kMinFreeBytes = 1U << 20U, kMinFreeFiles = 100;
+  struct statvfs disk {};
+  if (::statvfs(parent_.c_str(), &disk) != 0) return {};  // creating the folder reports the cause
+  // A total of 0 means no limit, as for the inodes of btrfs.
+  const uint64_t free_bytes = disk.f_bavail * disk.f_frsize;
+  const bool lacks_bytes = disk.f_blocks > 0 && free_bytes < kMinFreeBytes;
+  const bool lacks_files = disk.f_files > 0 && disk.f_favail < kMinFreeFiles;
+  if (!lacks_bytes && !lacks_files) return {};
+  return fail(
+      ErrorCode::kKafkaStorageError,
+      fmt::format("the temporary directory {} is full: {} {} are free. Free space there, or set TMPDIR "
+                  "to another folder",
+                  parent_, lacks_bytes ? free_bytes : disk.f_favail, lacks_bytes ? "bytes" : "inodes"));
 }
 
 Status TemporaryFolder::start_deleter() {

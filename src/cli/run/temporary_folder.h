@@ -18,6 +18,8 @@ class TemporaryFolder {
   TemporaryFolder& operator=(const TemporaryFolder&) = delete;
 
   Status create(bool keep);
+  // Fails if the folder's file system has no space or no inodes left for a node.
+  Status check_space() const;
   // The deletion no longer waits for the calling process, or for the children that it starts from now on.
   void release() { in_use_ = {}; }
   const std::string& path() const { return path_; }
@@ -25,7 +27,7 @@ class TemporaryFolder {
  private:
   Status start_deleter();
 
-  std::string path_;
+  std::string parent_, path_;
   io::Descriptor in_use_;
   int deleter_ = 0;
 };

@@ -13,8 +13,9 @@ import pytest
 from harness import manual, rdkafka
 from harness.broker import MOLDAU
 from harness.client import call
-from harness.processes import Process, is_running, run
+from harness.processes import Process, free_port, is_running, run
 from harness.waiting import wait_until
+from system.engines import require_root
 
 
 @pytest.fixture
@@ -44,11 +45,12 @@ def addresses(process):
 
 
 @pytest.mark.parametrize(("arguments", "code", "message"), [
-    (["--", "sh", "-c", "exit 7"], 7, ""), (["--", "sh", "-c", "kill -PIPE $$"], 141, ""),
+    (["--", "sh", "-c", "exit 7"], 7, ""), (["--", "sh", "-c", "kill -PIPE $$"], -signal.SIGPIPE, ""),
     (["--", "no-such-program"], 127, "no-such-program"), (["--", "/"], 126, "denied"),
     (["true"], 2, "after --"), (["--"], 2, "after --"), (["--nodes", "2"], 2, "--nodes"), (["--topic", "a b"], 2, "--topic a b"),
     *((["--topic", f"t:{count}"], 2, "NAME:PARTITIONS") for count in ("", "0", "3:1", "99999999999")),
     (["--override", "log.dirs=x"], 2, "log.dirs"), (["--override", "num.partitions=many"], 1, "num.partitions"),
+    (["--port", "0"], 2, "--port"), (["--port", "65534", "--nodes", "3"], 2, "--port 65534"),
     (["--topic", "t", "--topic", "t"], 1, "already exists"), (["--topic=-t", "--", "true"], 0, ""),
     (["--override", "num.partitons=3", "--", "true"], 0, "did you mean num.partitions"),
     (["--", "moldau", "playground", "start", "2"], 1, "there is no node 2")])
@@ -85,6 +87,34 @@ def test_run_does_not_repeat_ctrl_c(env):
         assert (first, process.stdout.read()) == (b"interrupted\n", b"")
     os.close(keyboard)
     os.close(terminal)
+
+
+def test_run_ends_the_script_around_it_at_ctrl_c(env):
+    script = """"$0" run -- sh -c 'echo ready; exec tail -f /dev/null'; echo next step"""
+    keyboard, terminal = pty.openpty()
+    with subprocess.Popen(["env", "--default-signal=INT", "setsid", "--ctty", "bash", "-c", script, MOLDAU],
+                          stdin=terminal, stdout=subprocess.PIPE, env=env) as shell:
+        shell.stdout.readline()
+        os.write(keyboard, b"\x03")
+        assert (shell.wait(60), shell.stdout.read(), os.listdir(env["TMPDIR"])) == (-signal.SIGINT, b"", [])
+    os.close(keyboard)
+    os.close(terminal)
+
+
+def test_run_takes_a_port(start, env):
+    port = free_port()
+    assert addresses(start("--port", port))["bootstrap_server"] == f"127.0.0.1:{port}"
+    done = run([MOLDAU, "run", "--port", port, "--", "true"], env=env)
+    assert done.returncode == 1 and "already in use. Choose another --port" in done.stderr, done
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(("limit", "command"), [("size=64k", "true"), ("nr_inodes=9", "true"), ("size=8m", 'cat /dev/zero >"$MOLDAU_RUN_DIR/a"')])
+def test_run_names_a_full_temporary_directory(env, limit, command):
+    require_root()
+    done = run(["unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o {limit} none "$TMPDIR" && exec "$@"', "sh",
+                MOLDAU, "run", "--", "sh", "-c", command], env=env)
+    assert done.returncode == 1 and f"the temporary directory {env['TMPDIR']} is full" in done.stderr, done
 
 
 def test_run_does_not_wait_for_a_daemon_of_the_command(env):
