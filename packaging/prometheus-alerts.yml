@@ -114,6 +114,18 @@ groups:
           summary: "{{ $labels.instance }} cannot be scraped."
           runbook: "docs/operate/alerts.md#nodes"
 
+      - alert: MoldauControllerMissing
+        # A pod that is Pending has no address, so it is no target and MoldauNodeDown does not fire.
+        expr: >-
+          max by (job) (kafka_server_raftmetrics_number_of_voters
+          and on (job, instance) kafka_server_raftmetrics_current_state{current_state="leader"})
+          - count by (job) (kafka_server_raftmetrics_current_state{current_state=~"leader|follower"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} controllers of {{ $labels.job }} are not in the quorum. Run moldau cluster health."
+          runbook: "docs/operate/alerts.md#nodes"
+
       - alert: MoldauNodeNotReady
         expr: moldau_ready == 0
         for: 15m

@@ -82,6 +82,7 @@ metrics::RaftSample QuorumMeter::sample(const Quorum& quorum, BrokerId self, con
           .epoch = quorum.epoch(),
           .high_watermark = quorum.high_watermark().value_or(Offset(-1)),
           .log_end = log_end,
+          .voters = std::ssize(quorum.voters().nodes()),
           .unknown_voter_connections = std::ranges::count_if(quorum.voters().ids(), unknown),
           .appended_records_per_s = appended_.sum_per_second(now),
           .fetched_records_per_s = fetched_.sum_per_second(now),

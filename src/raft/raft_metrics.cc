@@ -26,6 +26,7 @@ void write_raft(PrometheusText& out, const RaftSample& raft) {
   gauge("high_watermark", "high watermark of the metadata log; -1 if unknown", raft.high_watermark.value);
   gauge("log_end_offset", "end offset of the metadata log", raft.log_end.offset.value);
   gauge("log_end_epoch", "epoch of the last record in the metadata log", int64_t{raft.log_end.epoch.value});
+  gauge("number_of_voters", "voters of the quorum, whether they run or not", raft.voters);
   gauge("number_unknown_voter_connections", "other voters whose address is unknown",
         raft.unknown_voter_connections);
   gauge("append_records_rate", "records per second appended as the leader", raft.appended_records_per_s);

@@ -29,6 +29,7 @@ struct RaftSample {
   LeaderEpoch epoch{0};
   Offset high_watermark{-1};
   OffsetAndEpoch log_end;
+  int64_t voters = 0;
   int64_t unknown_voter_connections = 0;
   // These four cover the last 30 to 60 seconds. A latency is empty if there was no such event.
   double appended_records_per_s = 0;

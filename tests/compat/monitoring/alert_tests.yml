@@ -225,3 +225,19 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="MoldauMirrorStalled",job="c",instance="b"}', value: 1}
+
+  - name: a controller's pod restarts, and later stays Pending
+    interval: 1m
+    input_series:
+      - {series: 'kafka_server_raftmetrics_number_of_voters{job="c",instance="a"}', values: 3x20}
+      - {series: 'kafka_server_raftmetrics_current_state{job="c",instance="a",current_state="leader"}', values: 1x20}
+      - {series: 'kafka_server_raftmetrics_current_state{job="c",instance="b",current_state="follower"}', values: 1x20}
+      - {series: 'kafka_server_raftmetrics_current_state{job="c",instance="d",current_state="follower"}', values: 1 stale _x2 1x4 stale}
+      - {series: 'kafka_server_raftmetrics_current_state{job="c",instance="broker",current_state="observer"}', values: 1x20}
+    promql_expr_test:
+      - {eval_time: 3m, expr: *firing, exp_samples: []}
+      - {eval_time: 8m, expr: *firing, exp_samples: []}
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauControllerMissing",job="c"}', value: 1}

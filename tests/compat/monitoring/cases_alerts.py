@@ -99,7 +99,18 @@ def alerts_fire_when_a_broker_is_lost(context):
     moldau_json(cluster, "topic create wide -r 4")
     cluster.brokers[3].kill9()
     recorder.expect("MoldauNodeDown", "MoldauBrokerFenced", "MoldauPartitionsOffline", "MoldauPartitionsUnderMinIsr",
-                    "MoldauPartitionsUnderReplicated", "MoldauPlaceholderReplicas")
+                    "MoldauPartitionsUnderReplicated", "MoldauPlaceholderReplicas", "MoldauControllerMissing")
+
+
+@outage_case
+def alerts_fire_for_a_controller_that_is_no_target(context):
+    """Prometheus does not know a pod that is Pending."""
+    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_controllers={100: "moldau"}).start()
+    others, pending = list(cluster.brokers.values()), cluster.controllers[100]
+    recorder = Recorder(context, *others, pending)
+    pending.kill9()
+    recorder.nodes = others
+    recorder.expect("MoldauControllerMissing", minutes=6)
 
 
 @outage_case
