@@ -1,4 +1,4 @@
-# `cmake --install`: the program as it was built, its man page and completions, and example files.
+# `cmake --install`: the program as it was built, its man page and completions, the manual, and example files.
 include(GNUInstallDirs)
 
 install(TARGETS moldau)
@@ -6,7 +6,7 @@ install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES packaging/server.properties packaging/moldau.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES packaging/prometheus-alerts.yml packaging/prometheus-aliases.yml packaging/grafana-dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/moldau)
 
-# Made from the program's own output, so that they cannot go stale.
+# The man page and the completions are made from the program's own output, so that they cannot go stale.
 install(CODE "
   set(share [[${CMAKE_INSTALL_DATADIR}]])
   cmake_path(ABSOLUTE_PATH share BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}/\")

@@ -1,4 +1,4 @@
-"""Hatchling's build hook: puts the program into the wheel.
+"""Hatchling's build hook: puts the program and the manual into the wheel.
 
 `./dev package` names its portable program in MOLDAU_WHEEL_TREE, and the platform in MOLDAU_WHEEL_PLATFORM. Without them, as in
 `pip install git+URL`, this builds the program for this machine.
@@ -17,9 +17,11 @@ class AddProgram(BuildHookInterface):  # type: ignore[type-arg]  # the parameter
         root = pathlib.Path(self.root)
         if given := os.environ.get("MOLDAU_WHEEL_TREE"):
             tree, tag = pathlib.Path(given), os.environ["MOLDAU_WHEEL_PLATFORM"]
-            build_data["force_include"][str(tree / "share/doc/moldau/THIRD-PARTY-NOTICES")] = "moldau/THIRD-PARTY-NOTICES"
         else:
             tree, tag = root / "build" / "wheel", f"linux_{platform.machine()}"
             subprocess.run([root / "dev", "install", "--prefix", tree], check=True)
         build_data["force_include"][str(tree / "bin" / "moldau")] = "moldau/bin/moldau"
+        for path in (tree / "share/doc/moldau").iterdir():
+            if path.name not in ("examples", "LICENSE"):  # the wheel's metadata has the licence
+                build_data["force_include"][str(path)] = f"moldau/{path.name}"
         build_data.update(pure_python=False, tag=f"py3-none-{tag}")

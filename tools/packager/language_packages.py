@@ -1,7 +1,8 @@
-"""The wheel and the npm package. Each carries the program and a thin module that calls `moldau run`."""
+"""The wheel and the npm package. Each carries the program, the manual and a thin module that calls `moldau run`."""
 import json
 import pathlib
 import platform
+import shutil
 
 import python_tools
 from console_workspace import workspace
@@ -28,11 +29,11 @@ def compile_node_module(into: pathlib.Path) -> None:
 def build_npm_package(release: Release, work: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
     tree, cpu = work / "npm", NODE_ARCHITECTURES[platform.machine()]
     compile_node_module(tree)
-    manifest = json.loads((PACKAGING / "npm" / "package.json").read_text()) | {"version": release.version, "cpu": [cpu]}
+    # With `os` or `cpu`, npm would refuse to install a project's other packages too. So start() checks the machine.
+    manifest = json.loads((PACKAGING / "npm" / "package.json").read_text()) | {"version": release.version, "config": {"cpu": cpu}}
     put(tree / "package.json", json.dumps(manifest, indent=2) + "\n")
     put(tree / "bin" / "moldau", release.program, 0o755)
-    put(tree / "LICENSE", ROOT / "LICENSE")
-    put(tree / "THIRD-PARTY-NOTICES", release.tree / "share/doc/moldau/THIRD-PARTY-NOTICES")
+    shutil.copytree(release.tree / "share/doc/moldau", tree, ignore=shutil.ignore_patterns("examples"), dirs_exist_ok=True)
     archive = output / f"moldau-{release.version}-npm-{cpu}.tgz"
     write_tar(archive, tree, release.time, top="package")
     return archive

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import json
+import os
 import pathlib
 import subprocess
 import sys
-import tempfile
+import threading
 from collections.abc import Mapping, Sequence
 
 __all__ = ["PROGRAM", "Cluster", "Error", "start"]
@@ -25,10 +26,13 @@ class Cluster:
     """One or three nodes, numbered from 1. Each method returns once it has taken effect."""
 
     def __init__(self, arguments: Sequence[str]) -> None:
-        self._errors = tempfile.TemporaryFile("w+", errors="replace")
         # In its own session, it survives Ctrl-C until the clients have closed.
         self._process = subprocess.Popen([PROGRAM, "run", *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                         stderr=self._errors, start_new_session=True)
+                                         stderr=subprocess.PIPE, start_new_session=True, text=True, errors="replace")
+        # Not a temporary file, which would lose the error that the temporary directory is full.
+        self._errors: list[str] = []
+        self._reader = threading.Thread(target=self._read_errors, daemon=True)
+        self._reader.start()
         assert self._process.stdout
         with self._process.stdout as output:
             line = output.readline()
@@ -58,9 +62,8 @@ class Cluster:
         self._control("resume", node)
 
     def close(self) -> None:
-        """Ends all nodes and deletes their data."""
-        if not self._errors.closed:
-            sys.stderr.write(self._end())
+        """Ends all nodes and deletes their data, unless `keep` is set."""
+        sys.stderr.write(self._end())
 
     def __enter__(self) -> Cluster:
         return self
@@ -71,18 +74,33 @@ class Cluster:
     def _control(self, action: str, node: int) -> None:
         _call("playground", action, str(node), "--dir", str(self.folder))
 
+    def _read_errors(self) -> None:
+        assert self._process.stderr
+        with self._process.stderr as lines:
+            self._errors.extend(lines)
+
     def _end(self) -> str:
         self._process.terminate()
         self._process.wait()
-        with self._errors as errors:
-            errors.seek(0)
-            return errors.read()
+        self._reader.join()
+        errors, self._errors = self._errors, []
+        return "".join(errors)
 
 
-def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None) -> Cluster:
-    """`topics` maps names to numbers of partitions. `config` has keys of server.properties."""
-    wanted = [f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items()]
-    return Cluster([f"--nodes={nodes}", *wanted, *_settings("--override", config)])
+def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
+          apply: str | os.PathLike[str] | None = None, port: int | None = None, keep: bool = False) -> Cluster:
+    """`topics` maps names to numbers of partitions. `config` has keys of server.properties. `apply` names a file for `moldau apply`.
+
+    `port` is that of node 1, and further nodes take the next ones. `keep` keeps the folder with the nodes' data and logs.
+    """
+    arguments = [f"--nodes={nodes}", *(f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items())]
+    if apply is not None:
+        arguments += ["--apply", os.fspath(apply)]
+    if port is not None:
+        arguments.append(f"--port={port}")
+    if keep:
+        arguments.append("--keep")
+    return Cluster([*arguments, *_settings("--override", config)])
 
 
 def _settings(option: str, config: Mapping[str, object] | None) -> list[str]:

@@ -2,6 +2,7 @@
 import os
 import socket
 
+from doc_links import check_links
 from harness import ROOT
 from harness.broker import CLUSTER_ID, MOLDAU, READY
 from harness.cases import case
@@ -16,7 +17,7 @@ def bash_completions(script, line):
 
 
 @case()
-def cmake_installs_the_program_its_man_page_and_completions(context):
+def cmake_installs_the_program_its_documents_and_completions(context):
     build = MOLDAU.parent if (MOLDAU.parent / "cmake_install.cmake").exists() else ROOT / "build" / "release"
     run(["cmake", "--install", build, "--prefix", "/opt/a b"], env={**os.environ, "DESTDIR": str(context.folder)}, check=True)
     prefix = context.folder / "opt" / "a b"

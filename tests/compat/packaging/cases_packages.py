@@ -8,6 +8,7 @@ import re
 import shutil
 import tarfile
 import time
+import zipfile
 
 from compat.packaging.chart import CHART, helm, render_chart, start_pods
 from compat.packaging.logins import PASSWORD, is_served
@@ -66,6 +67,15 @@ def package_tarball_serves_in_a_minimal_debian(context):
             for codec in codecs:
                 produce(machine, codec * 100, "--compression", codec, program=program)
             assert consume(machine, program) == [codec * 100 for codec in codecs]
+
+
+@case(full=True, within=WITHIN)
+def package_each_one_has_the_manual(context):
+    pages = [path.relative_to(ROOT).as_posix() for path in (ROOT / "docs").rglob("*.md")]
+    listings = [zipfile.ZipFile(package("*.whl")).namelist(), run(["dpkg-deb", "--contents", package("*.deb")], check=True).stdout.split(),
+                *(run(["tar", "-tf", package(pattern)], check=True).stdout.split() for pattern in (TARBALL, "*.tgz", "image/root.tar"))]
+    for names in listings:
+        assert not [page for page in pages if not any(name.endswith(f"/{page}") for name in names)], names[:5]
 
 
 def older_deb(folder):

@@ -1,5 +1,7 @@
 """The examples of docs/start/tests.md: with the modules' sources, and with the packages in a Debian root without a compiler."""
 import contextlib
+import json
+import platform
 import shutil
 import sys
 
@@ -7,9 +9,9 @@ import pytest
 from clients import clients
 from harness import ROOT, manual, network
 from harness.broker import MOLDAU
-from harness.processes import run
+from harness.processes import free_port, run
 from kafka import kafka
-from packager.language_packages import compile_node_module
+from packager.language_packages import NODE_ARCHITECTURES, compile_node_module
 from packager.release import too_new_symbols
 from system.machines import debian_machine, package
 
@@ -17,6 +19,13 @@ PYTHON_CLIENTS = [line.replace("[avro,json,protobuf]", "") for line in (ROOT / "
                   if line.startswith(("pytest==", "confluent-kafka"))]
 MORE_PYTHON = """
 import moldau, pytest
+
+def test_apply_port_and_keep(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    (tmp_path / "cluster.yaml").write_text("topics: {orders: {}}")
+    with moldau.start(apply=tmp_path / "cluster.yaml", port=PORT, keep=True) as broker:
+        assert broker.bootstrap_servers == "127.0.0.1:PORT"
+    assert (broker.folder / "node-1/data/orders-0").is_dir()
 
 def test_errors_and_the_end(moldau_broker):
     with pytest.raises(moldau.Error, match="num.partitions"):
@@ -28,7 +37,7 @@ def test_errors_and_the_end(moldau_broker):
 """
 MORE_NODE = """
 import assert from "node:assert";
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { start } from "./index.js";
 
 await assert.rejects(start({ config: { "num.partitions": "many" } }), /num.partitions/);
@@ -38,7 +47,17 @@ await cluster.kill(2);
 await assert.rejects(cluster.pause(2), /not running/);
 await cluster.close();
 assert(!existsSync(cluster.folder));
+
+writeFileSync("cluster.yaml", "topics: {orders: {}}");
+process.env.TMPDIR = process.cwd();
+const kept = await start({ apply: "cluster.yaml", port: PORT, keep: true });
+assert.equal(kept.bootstrapServers, "127.0.0.1:PORT");
+await kept.close();
+assert(existsSync(`${kept.folder}/node-1/data/orders-0`));
+
 await start(); // must not keep this process alive
+Object.defineProperty(process, "platform", { value: "darwin" });
+await assert.rejects(start(), /needs Linux.*this machine is darwin.*containers.md/);
 """
 
 
@@ -48,8 +67,8 @@ def link_program(module):
 
 
 def assert_pytest_passes(folder, python, *options):
-    (folder / "test_orders.py").write_text(manual.example("python") + MORE_PYTHON)
-    assert "2 passed" in run([python, "-m", "pytest", *options, "test_orders.py"], cwd=folder, check=True).stdout
+    (folder / "test_orders.py").write_text(manual.example("python") + MORE_PYTHON.replace("PORT", str(free_port())))
+    assert "3 passed" in run([python, "-m", "pytest", *options, "test_orders.py"], cwd=folder, check=True).stdout
 
 
 def test_python_module(tmp_path):
@@ -60,8 +79,9 @@ def test_python_module(tmp_path):
 def test_node_module(tmp_path):
     compile_node_module(tmp_path)
     link_program(tmp_path)
-    (tmp_path / "use.mjs").write_text(MORE_NODE)
-    run(["node", "use.mjs"], cwd=tmp_path, check=True)
+    (tmp_path / "package.json").write_text(json.dumps({"config": {"cpu": NODE_ARCHITECTURES[platform.machine()]}}))
+    (tmp_path / "use.mjs").write_text(MORE_NODE.replace("PORT", str(free_port())))
+    assert "the data and logs stay in" in run(["node", "use.mjs"], cwd=tmp_path, check=True).stderr
 
 
 def test_a_symbol_of_a_newer_glibc_is_found(tmp_path):
@@ -119,6 +139,15 @@ def test_package_npm_runs_a_test_without_a_compiler(machine):
     run(["npm", "install", "--prefix", machine.path("/tmp"), "--no-audit", "--no-fund", package("*.tgz"), "kafkajs@2.2.4"], within=600, check=True)
     machine.write("/tmp/orders.test.mjs", manual.example("js"))
     assert "# pass 1" in machine.run("node_modules/.bin/moldau", "run", "--", "node", "--test").stdout
+
+
+@pytest.mark.full
+def test_package_npm_installs_on_macos(tmp_path):
+    pretend = tmp_path / "pretend.js"
+    pretend.write_text('Object.defineProperties(process, {platform: {value: "darwin"}, arch: {value: "arm64"}});')
+    node = ["node", "--require", pretend]
+    run([*node, shutil.which("npm"), "install", "--prefix", tmp_path, "--offline", "--no-audit", "--no-fund", package("*.tgz")], check=True)
+    assert "this machine is darwin on arm64" in run([*node, "--eval", 'require("moldau").start()'], cwd=tmp_path).stderr
 
 
 @pytest.mark.full
