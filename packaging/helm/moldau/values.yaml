@@ -3,6 +3,10 @@ image: moldau:latest
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
+# The name of the StatefulSet and the bootstrap service, and the prefix of the others. The default comes from the release's name.
+# This cannot change after the installation.
+fullnameOverride: ""
+
 # Brokers. Move a broker's replicas away before you lower this.
 replicas: 3
 # The first so many pods are controllers too. This cannot change after the installation. For a single pod, set both to 1.
@@ -17,7 +21,8 @@ separateControllers:
 # Keys of server.properties. They override the chart's defaults: a replication factor of 3 and
 # min.insync.replicas=2, or less in a smaller cluster.
 # A list is joined, and a block keeps its line breaks. Backslashes are escapes, as in a properties file.
-# If a key holds a password, a private key or a JAAS entry, the file is stored in a Secret instead of a ConfigMap.
+# Quote a name or password that looks like a number or a boolean, and a number from 2^53 on. Otherwise the chart refuses it.
+# If a key has the type `password` or holds a plugin's secret, the file is stored in a Secret instead of a ConfigMap.
 config: {}
 # min.insync.replicas in `config` counts only at the first start. To change it later, run `moldau config alter` and repeat the value here.
 appliedMinInsyncReplicas: 0
@@ -26,11 +31,14 @@ appliedMinInsyncReplicas: 0
 # after each installation and upgrade, and removes nothing. It takes passwords from the three values below.
 apply:
 
-# The container's `env` and `envFrom`. KAFKA_* variables override `config`.
+# The container's `env` and `envFrom`. KAFKA_* variables override `config`. The chart moves their passwords into a Secret.
 extraEnv: []
 extraEnvFrom: []
 # Names of Secrets. Each is mounted at /etc/kafka/secrets/NAME.
 extraSecrets: []
+# More `volumes` and `volumeMounts` for the pods of the nodes.
+extraVolumes: []
+extraVolumeMounts: []
 
 # `tls` and `sasl` secure all Kafka listeners: CLIENT (9092), CONTROLLER (9093) and INTERNAL (9094).
 # Turning either on or off is refused until you delete the StatefulSets, because all pods must restart at once.
@@ -95,6 +103,10 @@ safeToStopWaitSeconds: 120
 terminationGracePeriodSeconds: 180
 podLabels: {}
 podAnnotations: {}
+# Overrides these defaults: runAsNonRoot, 1000 for runAsUser, runAsGroup and fsGroup, fsGroupChangePolicy OnRootMismatch, and the
+# seccompProfile RuntimeDefault. null removes one, as OpenShift needs for the three ids.
+podSecurityContext: {}
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {}  # the default prefers one pod on each machine

@@ -92,6 +92,18 @@ def test_the_api_server_accepts_the_features(release):
     assert "separateControllers.storage.size" in release.refusal({"separateControllers": {"storage": {"size": "20Gi"}}})
 
 
+def test_the_api_server_accepts_pod_settings_and_a_name(release):
+    volume, mount = {"name": "protos", "configMap": {"name": "protos", "defaultMode": 292}}, {"name": "protos", "mountPath": "/protos"}
+    release.apply({"fullnameOverride": "events", "priorityClassName": "high", "extraVolumes": [volume], "extraVolumeMounts": [mount],
+                   "podSecurityContext": {"runAsUser": None, "fsGroup": 0}, "extraEnv": [{"name": "KAFKA_SSL_KEY_PASSWORD", "value": "a"}]})
+    release.apply({})
+    pod = release.call("GET", "statefulsets/events")["spec"]["template"]["spec"]
+    assert pod["priorityClassName"] == "high" and volume in pod["volumes"] and mount in pod["containers"][0]["volumeMounts"]
+    assert [pod["securityContext"].get(key) for key in ("runAsUser", "fsGroup", "runAsGroup")] == [None, 0, 1000]
+    for name in ("other", ""):
+        assert "Keep fullnameOverride=events" in release.refusal({"fullnameOverride": name})
+
+
 @pytest.mark.parametrize("values", [{}, SECURED | {"config": {"ssl.key.password": "in a Secret"}}])
 def test_an_upgrade_from_the_released_chart(release, tmp_path, values):
     run(["git", "-C", ROOT, "archive", "-o", tmp_path / "chart.tgz", f"{released.COMMITS['0.3']}:packaging/helm"], check=True)

@@ -2,7 +2,8 @@
 
 {{/* At most 52 characters: Kubernetes adds a hash to it in a label. */}}
 {{- define "moldau.name" -}}
-{{- ternary .Release.Name (printf "%s-moldau" .Release.Name) (contains "moldau" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- $default := ternary .Release.Name (printf "%s-moldau" .Release.Name) (contains "moldau" .Release.Name) | trunc 52 | trimSuffix "-" }}
+{{- .Values.fullnameOverride | default $default -}}
 {{- end }}
 
 {{/* What follows a pod's name in its DNS name. */}}
@@ -47,9 +48,14 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ or (.Values.tls).secretName (.Values.sasl).secretName "" }}
 {{- end }}
 
-{{/* Not empty if `config` holds a secret. */}}
-{{- define "moldau.configIsSecret" -}}
-{{- range keys (.Values.config | default dict) }}{{ regexFind `password|secret|jaas\.config|keystore\.key` . }}{{ end }}
+{{/* Of the nodes' pods and the apply job, as JSON. A null in podSecurityContext removes a default. */}}
+{{- define "moldau.podSecurityContext" -}}
+{{- $context := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch"
+    "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- range $key, $value := .Values.podSecurityContext }}
+{{- $context = ternary (omit $context $key) (set $context $key $value) (kindIs "invalid" $value) }}
+{{- end }}
+{{- toJson $context }}
 {{- end }}
 
 {{/* The Secrets to mount, by path, as YAML. */}}
@@ -96,28 +102,6 @@ listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},
 listener.security.protocol.map: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 {{- end }}
 {{- range .Values.externalListeners }},{{ upper .name }}:{{ $protocol }}{{ end }}
-{{- end }}
-
-{{/* Takes a list of a key and its value, and writes the value in the syntax of a properties file. */}}
-{{- define "moldau.value" -}}
-{{- $key := first . }}
-{{- $value := last . }}
-{{- if kindIs "map" $value }}
-{{- fail (printf `config.%s is a map. Write each key in full, as in "log.retention.ms: 1000" or --set 'config.log\.retention\.ms=1000'` $key) }}
-{{- else if kindIs "slice" $value }}
-{{- range $index, $entry := $value }}
-{{- if $index }}{{ eq $key "super.users" | ternary ";" "," }}{{ end }}
-{{- include "moldau.value" (list $key $entry) }}
-{{- end }}
-{{- else if kindIs "string" $value }}
-{{- if regexMatch `(^|[^\\])(\\\\)*\\$` (trim $value) }}
-{{- fail (printf "config.%s ends with a backslash, which would join it to the next key. Double the backslash." $key) }}
-{{- end }}
-{{- regexReplaceAll `\\\n[ \t]*` ($value | replace "\r" "" | trim) "" | replace "\n" `\n` }}
-{{- else }}
-{{- /* YAML's numbers are floats here, and large ones would be printed with an exponent. */}}
-{{- toJson $value }}
-{{- end }}
 {{- end }}
 
 {{/* The part of server.properties that all pods share. It has no cluster id: the nodes agree on one. */}}
@@ -167,7 +151,7 @@ listener.security.protocol.map: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 {{- end }}
 {{- range $key, $value := $keys }}
 {{- if not (kindIs "invalid" $value) }}
-{{ $key }}={{ include "moldau.value" (list $key $value) }}
+{{ $key }}={{ include "moldau.value" (list $key $value $) }}
 {{- end }}
 {{- end }}
 {{- end }}

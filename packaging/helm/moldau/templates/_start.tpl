@@ -88,6 +88,7 @@ set_default_jaas {{ $listener }} {{ . }} ""
 start_node
 {{- end }}
 
+{{/* Kubernetes reads $$ as $ in a command, and expands $(NAME). */}}
 {{- define "moldau.shellWord" -}}
-'{{ toString . | replace "'" "'\\''" }}'
+'{{ toString . | replace "'" "'\\''" | replace "$" "$$" }}'
 {{- end }}

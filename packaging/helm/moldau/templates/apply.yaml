@@ -1,5 +1,6 @@
 {{- /* After each installation and upgrade, this job runs `moldau apply` with the identity of the nodes. */}}
 {{- if .Values.apply }}
+{{- include "moldau.checkApply" (list "apply" .Values.apply) }}
 {{- $name := include "moldau.name" . }}
 {{- $labels := include "moldau.labels" (dict "Release" .Release "suffix" "-apply") }}
 {{- $secrets := set (include "moldau.secrets" . | fromYaml) "/etc/moldau/apply" (print $name "-apply") }}
@@ -37,12 +38,15 @@ spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, seccompProfile: {type: RuntimeDefault}}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      securityContext: {{ include "moldau.podSecurityContext" . }}
       containers:
         - name: apply
           image: {{ .Values.image | quote }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
-          env: {{ toJson .Values.extraEnv }}
+          env: {{- include "moldau.extraEnv" . | nindent 12 }}
           envFrom: {{ toJson .Values.extraEnvFrom }}
           resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 512Mi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

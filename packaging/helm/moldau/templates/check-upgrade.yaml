@@ -5,6 +5,16 @@
 {{- $after := include "moldau.properties" . }}
 {{- $brokers := lookup "apps/v1" "StatefulSet" $namespace $name }}
 
+{{- if and .Release.IsUpgrade (not $before) }}
+  {{- range (lookup "v1" "Service" $namespace "").items }}
+    {{- $labels := .metadata.labels | default dict }}
+    {{- if and (eq (get $labels "app.kubernetes.io/name") "moldau") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name)
+        (hasSuffix "-nodes" .metadata.name) (ne .metadata.name (print $name "-nodes")) }}
+      {{- fail (printf "Another name would replace the cluster with an empty one. Keep fullnameOverride=%s." (trimSuffix "-nodes" .metadata.name)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- $old := include "moldau.property" (list "controller.quorum.voters" $before) }}
 {{- $new := include "moldau.property" (list "controller.quorum.voters" $after) }}
 {{- if and $old (ne $old $new) }}

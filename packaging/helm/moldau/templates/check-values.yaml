@@ -13,7 +13,7 @@
 {{- end }}
 
 {{- if and (.Values.separateControllers).enabled (gt (len (include "moldau.name" .)) 41) }}
-  {{- fail (printf "With separateControllers, %s may have at most 41 characters. Shorten the release's name." (include "moldau.name" .)) }}
+  {{- fail (printf "With separateControllers, %s may have at most 41 characters. Shorten the release's name, or set fullnameOverride." (include "moldau.name" .)) }}
 {{- end }}
 
 {{- $names := list "client" "internal" "controller" "plaintext" "kafka" "admin" }}
@@ -35,5 +35,22 @@
 {{- range $label, $_ := merge (include "moldau.labels" . | fromYaml) (include "moldau.allNodesSelector" . | fromYaml) }}
   {{- if hasKey ($.Values.podLabels | default dict) $label }}
     {{- fail (printf "Remove %s from podLabels: the chart sets it." $label) }}
+  {{- end }}
+{{- end }}
+
+{{- range $machine, $rack := (.Values.rack).byNode }}
+  {{- include "moldau.requireText" (list (print "rack.byNode." $machine) $rack) }}
+{{- end }}
+
+{{- $volumes := list }}
+{{- range .Values.extraVolumes }}
+  {{- if or (has .name $volumes) (regexMatch "^(data|config|keystore|secret-[0-9]+)$" .name) }}
+    {{- fail (printf "The name %s in extraVolumes is taken. The chart's own are data, config, keystore and secret-N." .name) }}
+  {{- end }}
+  {{- $volumes = append $volumes .name }}
+{{- end }}
+{{- range .Values.extraVolumeMounts }}
+  {{- if not (has .name $volumes) }}
+    {{- fail (printf "extraVolumeMounts names %s, which extraVolumes lacks." .name) }}
   {{- end }}
 {{- end }}

@@ -4,7 +4,7 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "moldau.name" . }}{{ $suffix }}
+  name: {{ print (include "moldau.name" .) $suffix | quote }}
   labels: {{- include "moldau.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1

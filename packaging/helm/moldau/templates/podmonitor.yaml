@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "moldau.name" . }}
+  name: {{ include "moldau.name" . | quote }}
   labels: {{ merge (dict) (.Values.podMonitor.labels | default dict) (include "moldau.labels" . | fromYaml) | toJson }}
 spec:
   selector:

@@ -20,7 +20,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "moldau.name" . }}
+  name: {{ include "moldau.name" . | quote }}
   labels: {{- include "moldau.labels" . | nindent 4 }}
 spec:
   selector: {{- include "moldau.selector" . | nindent 4 }}

@@ -1,5 +1,5 @@
 {{- range $suffix, $pool := include "moldau.pools" . | fromYaml }}
-{{- with dict "Values" $.Values "Release" $.Release "suffix" $suffix }}
+{{- with dict "Values" $.Values "Release" $.Release "Files" $.Files "suffix" $suffix }}
 {{- $onlyBrokers := and (not (empty (.Values.separateControllers).enabled)) (not $suffix) }}
 {{- $canSpare := ternary (ge (int .Values.replicas) 2) (ge (int .Values.controllers) 3) $onlyBrokers }}
 {{- $wait := ternary (int .Values.safeToStopWaitSeconds) 0 $canSpare -}}
@@ -9,7 +9,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "moldau.name" . }}{{ $suffix }}
+  name: {{ print (include "moldau.name" .) $suffix | quote }}
   labels: {{- include "moldau.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "moldau.name" . }}-nodes
@@ -28,6 +28,9 @@ spec:
         {{- end }}
       annotations:
         checksum/config: {{ include "moldau.properties" . | sha256sum | quote }}
+        {{- with include "moldau.secretEnv" . | fromJson }}
+        checksum/env: {{ toJson . | sha256sum | quote }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -63,13 +66,10 @@ spec:
           labelSelector:
             matchLabels: {{- include "moldau.selector" . | nindent 14 }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      securityContext: {{ include "moldau.podSecurityContext" . }}
       containers:
         - name: moldau
           image: {{ .Values.image | quote }}
@@ -87,9 +87,7 @@ spec:
             {{- if (.Values.rack).enabled }}
             - {name: RACK, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ (.Values.rack).topologyKey }}']"}}}
             {{- end }}
-            {{- range .Values.extraEnv }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- include "moldau.extraEnv" . | nindent 12 }}
           envFrom: {{ toJson .Values.extraEnvFrom }}
           ports:
             - {name: kafka, containerPort: 9092}
@@ -138,6 +136,9 @@ spec:
             {{- range $index, $path := keys $secrets | sortAlpha }}
             - {name: secret-{{ $index }}, mountPath: {{ quote $path }}, readOnly: true}
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       # Mode 288 is 0440: the node reads the files through fsGroup.
       volumes:
         {{- if $joinsKeyStore }}
@@ -145,13 +146,16 @@ spec:
         {{- end }}
         - name: config
           {{- if include "moldau.configIsSecret" . }}
-          secret: {secretName: {{ include "moldau.name" . }}, defaultMode: 288}
+          secret: {secretName: {{ include "moldau.name" . | quote }}, defaultMode: 288}
           {{- else }}
-          configMap: {name: {{ include "moldau.name" . }}, defaultMode: 288}
+          configMap: {name: {{ include "moldau.name" . | quote }}, defaultMode: 288}
           {{- end }}
         {{- range $index, $path := keys $secrets | sortAlpha }}
         - name: secret-{{ $index }}
           secret: {secretName: {{ get $secrets $path | quote }}, defaultMode: 288}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
