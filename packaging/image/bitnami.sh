@@ -37,11 +37,16 @@ rename_listener_variables() {
   done
 }
 
-# Bitnami gives internal topics one replica in every cluster. Here that applies only to a broker that is the only voter.
-default_to_single_node() {
+# Bitnami gives internal topics one replica in every cluster. They keep Kafka's three on a broker that is one of three or more voters,
+# because such a cluster has three brokers. Other nodes cannot tell how many brokers there are.
+default_to_one_replica() {
   local roles=${KAFKA_CFG_PROCESS_ROLES:-} voters
-  voters=$(setting controller.quorum.voters || echo "${KAFKA_INITIAL_CONTROLLERS:-}")
-  [[ -z $file && $roles == *broker* && $roles == *controller* && -n $voters && $voters != *,* ]] || return 0
+  voters=$(setting controller.quorum.voters || setting controller.quorum.bootstrap.servers || true)
+  voters=${KAFKA_INITIAL_CONTROLLERS:-$voters}
+  [[ -z $file && $roles == *broker* && ($roles != *controller* || $voters != *,*,*) ]] || return 0
+  if [[ $roles != *controller* || $voters == *,* ]] && ! is_set offsets.topic.replication.factor; then
+    echo "moldau image: internal topics get one replica, as in Bitnami's image. See docs/start/containers.md#bitnamis-image" >&2
+  fi
   set_default offsets.topic.replication.factor 1
   set_default share.coordinator.state.topic.replication.factor 1
   if [ "$(setting transaction.state.log.min.isr || echo 1)" = 1 ]; then set_default transaction.state.log.replication.factor 1; fi
@@ -138,13 +143,19 @@ translate_listener_users() {
   done
 }
 
-translate_users() {
-  local jaas users passwords listener user
-  local -A scram_users=()
-  jaas=$(bitnami_path kafka_jaas.conf)
-  if [[ -e $jaas && ${KAFKA_OPTS:-} != *java.security.auth.login.config* ]]; then
-    export KAFKA_OPTS="${KAFKA_OPTS:-} -Djava.security.auth.login.config=$jaas"
+# Bitnami's earlier images wrote a JAAS file from the variables, so KAFKA_OPTS may name that file although it is not mounted.
+translate_jaas_file() {
+  local jaas option=-Djava.security.auth.login.config
+  if [[ ${KAFKA_OPTS:-} =~ $option=(/opt/bitnami/kafka/conf(ig)?/kafka_jaas\.conf)([[:space:]]|$) && ! -e ${BASH_REMATCH[1]} ]]; then
+    KAFKA_OPTS=${KAFKA_OPTS/"$option=${BASH_REMATCH[1]}"/}
   fi
+  jaas=$(bitnami_path kafka_jaas.conf)
+  if [[ -e $jaas && ${KAFKA_OPTS:-} != *"$option"* ]]; then export KAFKA_OPTS="${KAFKA_OPTS:-} $option=$jaas"; fi
+}
+
+translate_users() {
+  local users passwords listener user
+  local -A scram_users=()
   [ -n "${KAFKA_CLIENT_USERS:-}${KAFKA_CLIENT_PASSWORDS:-}${KAFKA_INTER_BROKER_PASSWORD:-}${KAFKA_CONTROLLER_PASSWORD:-}" ] || return 0
   IFS=',; ' read -ra users <<<"${KAFKA_CLIENT_USERS:-}"
   IFS=',; ' read -ra passwords <<<"${KAFKA_CLIENT_PASSWORDS:-}"
@@ -166,9 +177,10 @@ admit_users_of_brokers() {
 translate_bitnami() {
   read_indirect_variables
   rename_listener_variables
-  default_to_single_node
+  default_to_one_replica
   translate_client_auth
   if uses_tls; then translate_stores; fi
+  translate_jaas_file
   translate_users
   if [ -n "${KAFKA_INITIAL_CONTROLLERS:-}" ]; then
     format_options+=(--initial-controllers "$KAFKA_INITIAL_CONTROLLERS")

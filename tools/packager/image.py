@@ -15,15 +15,24 @@ from packager.release import PACKAGING, Release, put, write_tar
 NAME = "moldau"
 MAX_BYTES = 25_000_000
 USER_ID = 1000  # appuser of apache/kafka, so that its volumes stay writable
-USER_FOLDERS = ("var/lib/kafka/data", "mnt/shared/config", "etc/kafka/secrets", "home/appuser", "etc/confluent/docker",
-                "bitnami", "bitnami/kafka", "bitnami/kafka/data")
+# The user can write here in the images of Apache, Confluent or Bitnami. A new volume takes the owner of its mount point.
+USER_FOLDERS = ("home/appuser", "mnt/shared/config", "usr/logs", "var/lib/kafka", "var/lib/kafka/data", "var/log/kafka",
+                "etc/kafka", "etc/kafka/kraft", "etc/kafka/secrets", "etc/confluent/docker",
+                "opt/kafka", "opt/kafka/bin", "opt/kafka/config", "opt/kafka/config/kraft", "opt/kafka/logs",
+                "bitnami", "bitnami/kafka", "bitnami/kafka/config", "bitnami/kafka/data", "opt/bitnami/kafka", "opt/bitnami/kafka/config",
+                "opt/bitnami/kafka/config/certs", "opt/bitnami/kafka/config/kraft", "opt/bitnami/kafka/logs", "opt/bitnami/kafka/tmp")
 # Testcontainers edits these scripts of Confluent's image as the container's user.
 HOOKS = tuple(f"etc/confluent/docker/{name}" for name in ("bash-config", "configure", "ensure"))
-SCRIPTS = {"etc/kafka/docker/run": "run", "etc/kafka/docker/bitnami.sh": "bitnami.sh", "usr/bin/kafka-storage": "confluent/kafka-storage",
+TOOLS_FOLDER = "usr/lib/moldau"
+KAFKA_TOOLS = ("kafka-broker-api-versions", "kafka-cluster", "kafka-server-start", "kafka-storage", "kafka-topics")
+SCRIPTS = {"etc/kafka/docker/run": "run", "etc/kafka/docker/bitnami.sh": "bitnami.sh", "usr/bin/nc": "tools/nc",
            "etc/confluent/docker/run": "confluent/run", "etc/confluent/docker/launch": "confluent/launch",
-           "opt/bitnami/scripts/kafka/entrypoint.sh": "bitnami-entrypoint", **dict.fromkeys(HOOKS, "confluent/hook")}
-LINKS = {"opt/bitnami/scripts/kafka/run.sh": "/etc/kafka/docker/run", "run.sh": "/etc/kafka/docker/run",
-         "entrypoint.sh": "/opt/bitnami/scripts/kafka/entrypoint.sh"}
+           "opt/bitnami/scripts/kafka/entrypoint.sh": "entrypoint", **dict.fromkeys(HOOKS, "confluent/hook"),
+           **{f"{TOOLS_FOLDER}/{name}": f"tools/{name}" for name in (*KAFKA_TOOLS, "client.sh")}}
+LINKS = {**dict.fromkeys(("opt/bitnami/scripts/kafka/run.sh", "run.sh"), "/etc/kafka/docker/run"),
+         **dict.fromkeys(("entrypoint.sh", "__cacert_entrypoint.sh"), "/opt/bitnami/scripts/kafka/entrypoint.sh"),
+         **{path.format(name): f"/{TOOLS_FOLDER}/{name}" for name in KAFKA_TOOLS
+            for path in ("usr/bin/{}", "usr/bin/{}.sh", "opt/kafka/bin/{}.sh", "opt/bitnami/kafka/bin/{}.sh")}}
 # Testcontainers starts the node through sh and a bash script. Both shells and their libraries are this machine's.
 SHELLS = (pathlib.Path("/bin/bash"), pathlib.Path("/bin/busybox"))
 LIBRARIES = ("libm.so.6", "libgssapi_krb5.so.2")  # the node loads Kerberos when it needs it
@@ -58,15 +67,15 @@ def build_image(release: Release, work: pathlib.Path, output: pathlib.Path) -> p
 
 
 def _add_system(root: pathlib.Path) -> None:
+    (root / "usr/bin").mkdir(parents=True)
+    (root / "bin").symlink_to("usr/bin")  # as in Confluent's image, where files call /bin/kafka-topics
     wanted = [*SHELLS, *(pathlib.Path(f"/lib/{platform.machine()}-linux-gnu/{name}") for name in LIBRARIES)]
     for path in {*wanted, *map(pathlib.Path, re.findall(r"(/\S+) \(0x", run("ldd", *wanted)))}:
         put(root / path.relative_to("/"), path, 0o755)
-    (root / "usr/bin").mkdir(parents=True, exist_ok=True)
     (root / "bin/sh").symlink_to("bash")  # BusyBox's sh drops variables with a hyphen, such as KAFKA_..._SCRAM-SHA-512_...
     for applet in run("/bin/busybox", "--list").split():
-        if not (root / "bin" / applet).exists():
+        if not (root / "bin" / applet).exists() and f"usr/bin/{applet}" not in SCRIPTS:
             (root / "bin" / applet).symlink_to("busybox")
-    (root / "usr/bin/env").symlink_to("../../bin/busybox")
     for package in DEBIAN_PACKAGES:  # their licences, and their versions where vulnerability scanners look
         put(root / f"usr/share/doc/{package}/copyright", copyright_text(package))
         qualified = f"{package}:{debian_architecture()}" if package.startswith("lib") else package
@@ -98,6 +107,7 @@ def _add_moldau(release: Release, root: pathlib.Path) -> None:
     for path, source in SCRIPTS.items():
         put(root / path, PACKAGING / "image" / source, 0o755)
     for path, target in LINKS.items():
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).symlink_to(target)
     shutil.copytree(release.tree / "share/moldau", root / "usr/share/moldau")
     shutil.copytree(release.tree / "share/doc/moldau", root / "usr/share/doc/moldau", ignore=shutil.ignore_patterns("examples"))

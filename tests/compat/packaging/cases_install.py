@@ -33,6 +33,7 @@ def cmake_installs_the_program_its_documents_and_completions(context):
     assert bash_completions(script, "moldau storage format --config ") == []  # bash then offers file names
     assert "--replication-factor" in (prefix / "share/zsh/site-functions/_moldau").read_text()
     assert "-l replication-factor" in (prefix / "share/fish/vendor_completions.d/moldau.fish").read_text()
+    assert (prefix / "share/doc/moldau/docs/operate/alerts.md").exists() and check_links(prefix / "share/doc/moldau") == []
 
 
 @case()
@@ -93,9 +94,10 @@ def the_start_script_of_the_image_sees_the_keys_of_a_file_in_any_encoding(contex
     context.folder.mkdir(parents=True)
     file = context.folder / "server.properties"
     for encoding, end in (("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-32", "\n"), ("latin-1", "\r")):
-        file.write_bytes("log.dirs : /é\n# a comment \\\n moldau.admin.listener=none".replace("\n", end).encode(encoding))
-        done = configured_by_image({}, file)
-        assert done.returncode == 0 and "KAFKA_" not in done.stdout, (encoding, done)
+        for text in ("log.dirs : /é\n", "a=b\n# a comment \\\n log.dirs=/a"):
+            file.write_bytes(text.replace("\n", end).encode(encoding))
+            done = configured_by_image({}, file)
+            assert done.returncode == 0 and "KAFKA_" not in done.stdout, (encoding, done)
     file.write_text("a=\\\n  log.dirs=/part-of-a\nlog.dir.failure.timeout.ms=1\n")
     assert "KAFKA_LOG_DIRS=" in configured_by_image({}, file).stdout
 
@@ -115,7 +117,8 @@ def the_start_script_of_the_image_refuses_incomplete_security_variables(context)
 
 
 @case()
-def the_start_script_of_the_image_lowers_replication_only_for_a_single_voter(context):
-    for voters, lowered in (("0@a:9093", 3), ("0@a:9093,1@b:9093,2@c:9093", 0)):
-        done = configured_by_image({"KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": voters})
+def the_start_script_of_the_image_lowers_replication_unless_three_brokers_are_certain(context):
+    three = "0@a:9093,1@b:9093,2@c:9093"
+    for roles, voters, lowered in (("controller,broker", "0@a:9093,1@b:9093", 3), ("broker", three, 3), ("controller,broker", three, 0)):
+        done = configured_by_image({"KAFKA_CFG_PROCESS_ROLES": roles, "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": voters})
         assert done.returncode == 0 and done.stdout.count("_REPLICATION_FACTOR=1\n") == lowered, done
