@@ -71,7 +71,7 @@ std::string other_role_warning(const KeyValue& given, const KeyValue& wanted, st
 
 std::optional<std::string> ignored_key_warning(const KeyValue& given, BrokerValues values,
                                                const NodeRoles& node) {
-  const bool is_for_other_role = (!node.is_controller && is_controller_safety_key(given.name)) ||
+  const bool is_for_other_role = (!node.is_controller && contains(kControllerSafetyKeys, given.name)) ||
                                  (!node.is_broker && contains(kBrokerSafetyKeys, given.name));
   if (is_for_other_role) values.own = nullptr;  // the nodes that read the key do not see this node's values
   const KeyValue wanted = as_dynamic_key(given);
@@ -98,13 +98,9 @@ Values as_dynamic_values(const Properties& properties) {
 
 }  // namespace
 
-bool is_controller_safety_key(std::string_view key) {
-  return contains(kControllerSafetyKeys, key);
-}
-
 std::optional<std::string> one_broker_warning(std::string_view broker, std::string_view key,
                                               std::string_view value) {
-  const Key* known = is_controller_safety_key(key) ? find_broker_key(key) : nullptr;
+  const Key* known = contains(kControllerSafetyKeys, key) ? find_broker_key(key) : nullptr;
   if (!known || known->update != UpdateMode::kClusterWide) return std::nullopt;
   return escape_controls(
       fmt::format("{0} is set for broker {1} alone, so it has no effect unless node {1} is the active "

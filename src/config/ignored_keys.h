@@ -19,10 +19,7 @@ struct NodeRoles {
   bool is_controller = false;
 };
 
-// Whether the key protects data, and only the active controller reads it.
-bool is_controller_safety_key(std::string_view key);
-
-// For such a key, if it is set dynamically for `broker` alone.
+// For a key that protects data and that only the active controller reads, if it is set dynamically for `broker` alone.
 std::optional<std::string> one_broker_warning(std::string_view broker, std::string_view key,
                                               std::string_view value);
 

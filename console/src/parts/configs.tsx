@@ -13,7 +13,7 @@ import { Dialog, useDialog } from "./dialog";
 import { Checkbox, Search, TextField } from "./fields";
 import { GuardedButton } from "./guarded";
 import { Name } from "./layout";
-import { Badge, Empty, Loaded } from "./states";
+import { Badge, Empty, Loaded, Warnings } from "./states";
 import { type Column, PagedTable, Table } from "./table";
 
 type Config = Api["ConfigList"]["configs"][number];
@@ -70,13 +70,18 @@ function ReadOnly({ config: { name, read_only_reason: reason } }: { config: Conf
   return <span class="muted">{reason && READ_ONLY_REASONS[reason]}</span>;
 }
 
-function EditConfig(props: { owner: Owner; config: Config; onDone: () => void; onClose: () => void }): VNode {
+function EditConfig(props: {
+  owner: Owner;
+  config: Config;
+  onDone: (warnings: string[]) => void;
+  onClose: () => void;
+}): VNode {
   const { owner, config } = props;
   const [value, setValue] = useState(config.value ?? "");
   const [inherit, setInherit] = useState(config.read_only);
   const save = async (): Promise<void> => {
-    await call("PATCH", owner.path, { configs: { [config.name]: inherit ? null : value } });
-    props.onDone();
+    const done = await call<Api["Done"]>("PATCH", owner.path, { configs: { [config.name]: inherit ? null : value } });
+    props.onDone(done.warnings);
   };
   const confirm = DESTRUCTIVE.test(config.name) ? owner.name : undefined;
   return (
@@ -117,6 +122,11 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
   const editor = useDialog<Config>();
   const search = address.query.get("search") ?? "";
   const isOwn = (config: Config): boolean => config.source === OWN_SOURCES[owner.kind];
+  const [warnings, setWarnings] = useState<string[]>([]);
+  const onDone = (ofChange: string[]): void => {
+    setWarnings(ofChange);
+    polled.refresh();
+  };
   const rank = (config: Config): number => Object.keys(SOURCES).indexOf(config.source);
   const columns: Column<Config>[] = [
     { title: "Key", cell: ({ name }) => <Name text={name} /> },
@@ -163,6 +173,7 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
       <div class="toolbar">
         <Search label="Search keys" value={search} onChange={(text) => changeQuery({ search: text || undefined })} />
       </div>
+      <Warnings warnings={warnings} />
       <Loaded from={polled}>
         {({ configs }) => {
           const rows = configs.filter(({ name }) => name.includes(search.trim().toLowerCase()));
@@ -172,7 +183,7 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
         }}
       </Loaded>
       {editor.render((config, close) => (
-        <EditConfig owner={owner} config={config} onDone={polled.refresh} onClose={close} />
+        <EditConfig owner={owner} config={config} onDone={onDone} onClose={close} />
       ))}
     </section>
   );

@@ -1,7 +1,6 @@
 #include "console/api/config_edits.h"
 
 #include "config/cluster_keys.h"
-#include "config/ignored_keys.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
 
@@ -27,9 +26,8 @@ std::optional<std::string_view> read_only_reason(const config::Key& key, const E
     return "restart";
   if (needs_listener_prefix(key.name)) return "listener";
   if (!scope.is_one_broker && key.update == config::UpdateMode::kPerBroker) return "broker";
-  if (scope.is_one_broker &&
-      (is_cluster_key(key.name) || config::is_controller_safety_key(key.name) ||
-       key.name == kQuorumRequiredAcks || key.name == kQuorumAcksOptIn || is_min_isr_of_elr(key.name, scope)))
+  if (scope.is_one_broker && (is_cluster_key(key.name) || key.name == kQuorumRequiredAcks ||
+                              key.name == kQuorumAcksOptIn || is_min_isr_of_elr(key.name, scope)))
     return "cluster";
   if (key.name == kQuorumRequiredAcks && !scope.has_quorum_acks) return "feature";
   return std::nullopt;

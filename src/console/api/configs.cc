@@ -4,6 +4,7 @@
 
 #include "client/admin/configs.h"
 #include "config/documentation.h"
+#include "config/ignored_keys.h"
 #include "console/api/config_edits.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
@@ -149,7 +150,14 @@ Result<json::Object> alter_configs_of(const Call& call, const client::ConfigReso
   const auto before = config_entries_of(call.cluster, resource, false);
   TRY(send_config_change(call.cluster, resource, request));
   if (before) wait_until_configs_shown(call.cluster, resource, changes, *before);
-  return Warnings().done();
+  Warnings warnings;
+  const bool is_one_broker = resource.kind == client::ConfigKind::kBroker && !resource.name.empty();
+  for (const ConfigValue& change : changes) {
+    if (!is_one_broker || !change.value) continue;
+    if (auto warning = config::one_broker_warning(resource.name, change.key, *change.value))
+      warnings.add(*std::move(warning));
+  }
+  return warnings.done();
 }
 
 }  // namespace

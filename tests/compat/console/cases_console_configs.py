@@ -37,6 +37,9 @@ def console_offers_only_edits_that_can_succeed(context):
     assert {name: shown[name]["read_only_reason"] for name in reasons} == reasons
     assert all(failure_of_edit(api, BROKER, config) for config in shown.values() if config.get("read_only_reason") not in (None, "unsupported"))
 
+    (warning,) = api.patch(BROKER, {"configs": {"enable.under.replicated.topic.creation": "true"}})["warnings"]
+    assert "moldau config alter broker default" in warning
+
     api.patch(CLUSTER, {"configs": {name: None for name, config in configs(api, CLUSTER).items() if config["removable"]}})
     assert [name for name, config in configs(api, CLUSTER).items() if config["source"] != "DEFAULT_CONFIG"] == ["min.insync.replicas"]
 
