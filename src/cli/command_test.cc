@@ -472,7 +472,7 @@ TEST_F(Commands, TheControllerSaysWhatItDoes) {
   EXPECT_EQ(std::ranges::count(json.out, '\n'), 3);
   const Outcome partition = asked("controller partition t 1");
   EXPECT_EQ(partition.code, 0) << partition.err;
-  EXPECT_NE(partition.out.find("NonExistentPartition, NewPartition, OnlinePartition"), std::string::npos)
+  EXPECT_NE(partition.out.find("NonExistentPartition -> NewPartition -> OnlinePartition"), std::string::npos)
       << partition.out;
   EXPECT_NE(partition.out.find("onNewTopicCreation"), std::string::npos) << partition.out;
   refused("controller partition nothing 0 --admin broker:9404", 1, "the partition does not exist", "", "");

@@ -55,8 +55,8 @@ function ReplicaChanges({ transition }: { transition: Api["Transition"] }): VNod
 }
 
 function ReassignmentSteps({ transitions }: { transitions: Api["Transition"][] }): VNode | null {
-  const steps = transitions.flatMap(({ offset, reassignment_steps = [] }) =>
-    reassignment_steps.map((step) => ({ ...step, offset })),
+  const steps = transitions.flatMap(({ offset, reassignment_steps }) =>
+    (reassignment_steps ?? []).map((step) => ({ ...step, offset })),
   );
   if (!steps.length) return null;
   return (
