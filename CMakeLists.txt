@@ -16,7 +16,7 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # With these settings, all checkouts share the cache's entries.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_IGNOREOPTIONS=${RARER_COLLECTIONS} ${CCACHE})
+      CCACHE_PCH_EXTSUM=1 CCACHE_IGNOREOPTIONS=${RARER_COLLECTIONS} ${CCACHE})
 endif()
 
 find_program(MOLD mold)
@@ -84,7 +84,7 @@ if(MOLDAU_TESTS)
   target_link_libraries(moldau_sim_run PRIVATE moldau_sim_main)
   if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_link_libraries(moldau_sim_run PRIVATE mimalloc)
-    target_link_libraries(sim_whole_test PRIVATE mimalloc)
+    target_link_libraries(sim_test PRIVATE mimalloc)
   endif()
 endif()
 add_subdirectory(bench)

@@ -1,5 +1,5 @@
 # Makes one library a folder of src/ from layers.txt, and one test binary a library from its *_test.cc files.
-# With MOLDAU_MERGE_FOLDERS, the folders below one top-level folder share a library, and so their unity files.
+# With MOLDAU_MERGE_FOLDERS, the folders below one top-level folder share a library and a test binary, and so their unity files.
 # A folder that doesn't exist yet, or that has only headers, becomes an interface library.
 
 # Static where the distribution has such a build.
@@ -35,7 +35,20 @@ endfunction()
 
 # With their subfolders.
 set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health server client registry cli console cmd)
-list(JOIN COLD_FOLDERS "|" cold_pattern)
+set(WARM_FOLDERS admin config controller coordinator mirror object_store raft tiered share/letters security/audit security/sasl security/tls
+    api/admin api/audit api/cluster api/groups api/security api/share_state api/transactions
+    log/load log/manifest log/node_state log/removed log/repair
+    metadata/backup metadata/balance metadata/conflicts metadata/lifecycle metadata/replay metadata/security
+    replication/logs replication/metrics replication/repair replication/scrub replication/start replication/synced)
+# Beginnings of paths, in folders that are otherwise hot. The requests of the data path have generated codecs of their own.
+set(WARM_FILES protocol/tables_ protocol/error_responses protocol/direct_coordinator protocol/direct_metadata protocol/json
+    replication/driver/assignment replication/driver/directory_reports replication/driver/log_ replication/driver/start_verdicts)
+list(TRANSFORM COLD_FOLDERS APPEND / OUTPUT_VARIABLE cold_paths)
+if(MOLDAU_WARM_IS_COLD)
+  list(TRANSFORM WARM_FOLDERS APPEND /)
+  list(APPEND cold_paths ${WARM_FOLDERS} ${WARM_FILES})
+endif()
+list(JOIN cold_paths "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
 set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner mirror registry/avro)
@@ -57,27 +70,66 @@ function(moldau_library folder target sources uses)
     return()
   endif()
 
-  set(kind hot)
-  if(folder MATCHES "^(${cold_pattern})(/|$)")
-    set(kind cold)
-  endif()
-  set(library ${target})
+  foreach(source ${sources})
+    string(REPLACE "${CMAKE_BINARY_DIR}/generated/" "" path ${source})
+    string(REPLACE "${CMAKE_SOURCE_DIR}/src/" "" path ${path})
+    if(path MATCHES "^(${cold_pattern})")
+      list(APPEND cold_sources ${source})
+    else()
+      list(APPEND hot_sources ${source})
+    endif()
+  endforeach()
+  set(is_merged FALSE)
   if(MOLDAU_MERGE_FOLDERS AND NOT folder IN_LIST UNMERGED_FOLDERS)
-    string(REGEX REPLACE "/.*" "" top ${folder})
-    set(library moldau_${top}_${kind})
+    set(is_merged TRUE)
     add_library(${target} INTERFACE)
-    target_link_libraries(${target} INTERFACE ${library})
   endif()
-  if(NOT TARGET ${library})
-    add_library(${library} STATIC)
-    string(TOUPPER ${kind} upper)
-    set_property(GLOBAL APPEND PROPERTY MOLDAU_${upper}_LIBRARIES ${library})
+  foreach(kind hot cold)
+    if(NOT ${kind}_sources)
+      continue()
+    endif()
+    set(library ${target})
+    if(is_merged)
+      string(REGEX REPLACE "/.*" "" top ${folder})
+      set(library moldau_${top}_${kind})
+      target_link_libraries(${target} INTERFACE ${library})
+    endif()
+    if(NOT TARGET ${library})
+      add_library(${library} STATIC)
+      string(TOUPPER ${kind} upper)
+      set_property(GLOBAL APPEND PROPERTY MOLDAU_${upper}_LIBRARIES ${library})
+    endif()
+    target_sources(${library} PRIVATE ${${kind}_sources})
+    target_link_libraries(${library} PUBLIC ${links})
+    if(TARGET generate_${name})
+      add_dependencies(${library} generate_${name})
+    endif()
+    if(is_merged AND hot_sources AND cold_sources)
+      target_link_libraries(${library} PUBLIC ${target})
+    endif()
+    if(NOT folder IN_LIST PARSING_FOLDERS)
+      target_compile_options(${library} PRIVATE ${FEWER_POINTER_CHECKS})
+    endif()
+  endforeach()
+endfunction()
+
+# Adds a folder's tests to their binary.
+function(moldau_tests folder sources links)
+  moldau_target_name(${folder} name)
+  if(MOLDAU_MERGE_FOLDERS)
+    string(REGEX REPLACE "/.*" "" name ${folder})
   endif()
-  target_sources(${library} PRIVATE ${sources})
-  target_link_libraries(${library} PUBLIC ${links})
-  if(NOT folder IN_LIST PARSING_FOLDERS)
-    target_compile_options(${library} PRIVATE ${FEWER_POINTER_CHECKS})
+  if(NOT TARGET ${name}_test)
+    add_executable(${name}_test)
+    set_property(GLOBAL APPEND PROPERTY MOLDAU_TEST_BINARIES ${name}_test)
+    target_compile_options(${name}_test PRIVATE ${FEWER_POINTER_CHECKS})
+    # Relative to the project, where tests are started: what is compiled is the same in every checkout, and cached.
+    target_compile_definitions(${name}_test PRIVATE MOLDAU_TESTDATA="src/${folder}/testdata")
+    gtest_discover_tests(${name}_test TEST_PREFIX ${name}_test/ WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} NO_PRETTY_VALUES
+                         DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 300)
   endif()
+  target_sources(${name}_test PRIVATE ${sources})
+  target_link_libraries(${name}_test PRIVATE ${links} GTest::gtest_main)
 endfunction()
 
 function(moldau_layer folder uses)
@@ -108,14 +160,7 @@ function(moldau_layer folder uses)
   moldau_library(${folder} ${target} "${sources}" "${uses}")
 
   if(MOLDAU_TESTS AND tests)
-    add_executable(${name}_test ${tests})
-    target_link_libraries(${name}_test PRIVATE ${target} ${TEST_USES_${name}} GTest::gtest_main)
-    moldau_compile(${name}_test test)
-    target_compile_options(${name}_test PRIVATE ${FEWER_POINTER_CHECKS})
-    # Relative to the project, where tests are started: what is compiled is the same in every checkout, and cached.
-    target_compile_definitions(${name}_test PRIVATE MOLDAU_TESTDATA="src/${folder}/testdata")
-    gtest_discover_tests(${name}_test TEST_PREFIX ${name}_test/ WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} NO_PRETTY_VALUES
-                         DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 300)
+    moldau_tests(${folder} "${tests}" "${target};${TEST_USES_${name}}")
   endif()
   if(MOLDAU_TESTS)
     foreach(source ${benches})  # built only when named: ninja batch_bench
@@ -220,6 +265,10 @@ foreach(kind hot cold)
   foreach(library ${libraries})
     moldau_compile(${library} ${kind})
   endforeach()
+endforeach()
+get_property(test_binaries GLOBAL PROPERTY MOLDAU_TEST_BINARIES)
+foreach(binary ${test_binaries})
+  moldau_compile(${binary} test)
 endforeach()
 
 if(MOLDAU_FUZZ)

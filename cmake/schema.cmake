@@ -18,4 +18,4 @@ add_custom_command(OUTPUT ${MOLDAU_GENERATED}/protocol/schema.stamp BYPRODUCTS $
 
 set(GENERATED_protocol ${generated})
 list(FILTER GENERATED_protocol INCLUDE REGEX "\\.cc$")
-list(APPEND GENERATED_protocol ${MOLDAU_GENERATED}/protocol/schema.stamp)
+add_custom_target(generate_protocol DEPENDS ${MOLDAU_GENERATED}/protocol/schema.stamp)

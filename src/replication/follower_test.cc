@@ -6,7 +6,7 @@ namespace moldau {
 namespace {
 
 using State = Follower::State;
-using Step = Follower::Step;
+using FollowerStep = Follower::Step;
 using What = RestartPoint::What;
 
 const LeaderEpoch e2{2}, e3{3}, e4{4};
@@ -23,7 +23,7 @@ Follower::Answer answer(LeaderEpoch epoch, int64_t offset, ErrorCode error = Err
 
 TEST(Follower, FetchesOnFromWhereItHasAppended) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+  EXPECT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), FollowerStep::kAppend);
   EXPECT_FALSE(it.ready(kAnsweredAt));
   it.on_log(e3, at(15, e3), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_TRUE(it.ready(kAnsweredAt));
@@ -32,11 +32,12 @@ TEST(Follower, FetchesOnFromWhereItHasAppended) {
 
 TEST(Follower, AnswersToOtherQuestionsChangeNothing) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e2, 10), kAnsweredAt, kBackoff), Step::kNone);
-  EXPECT_EQ(it.on_answer(answer(e3, 9, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff), Step::kNone);
+  EXPECT_EQ(it.on_answer(answer(e2, 10), kAnsweredAt, kBackoff), FollowerStep::kNone);
+  EXPECT_EQ(it.on_answer(answer(e3, 9, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff),
+            FollowerStep::kNone);
   EXPECT_TRUE(it.ready(kAnsweredAt));
-  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
-  EXPECT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kNone);  // busy
+  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), FollowerStep::kAppend);
+  EXPECT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), FollowerStep::kNone);  // busy
   it.start(e4, at(12));
   it.on_log(e3, at(15), ErrorCode::kNone, kAnsweredAt, kBackoff);  // of the former epoch
   EXPECT_EQ(it.position(), at(12));
@@ -45,7 +46,8 @@ TEST(Follower, AnswersToOtherQuestionsChangeNothing) {
 
 TEST(Follower, TruncatesWhereTheLogsDiverge) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff), Step::kTruncate);
+  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff),
+            FollowerStep::kTruncate);
   it.on_log(e3, at(6, e2), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.position().end, Offset(6));
 }
@@ -56,7 +58,7 @@ TEST(Follower, ErrorsAreTriedAgainAfterAWhile) {
         ErrorCode::kInconsistentTopicId, ErrorCode::kUnknownTopicOrPartition, ErrorCode::kKafkaStorageError,
         ErrorCode::kUnknownServerError}) {
     Follower it(e3, at(10));
-    EXPECT_EQ(it.on_answer(answer(e3, 10, error), kAnsweredAt, kBackoff), Step::kNone);
+    EXPECT_EQ(it.on_answer(answer(e3, 10, error), kAnsweredAt, kBackoff), FollowerStep::kNone);
     EXPECT_FALSE(it.ready(kAnsweredAt));
     EXPECT_TRUE(it.ready(kAnsweredAt + kBackoff)) << error_name(error);
   }
@@ -82,7 +84,8 @@ TEST(Follower, ALeaderThatDoesNotKnowYetIsAskedAgainSoonAndLessAndLessOften) {
 
 TEST(Follower, FencedItWaitsForTheMetadata) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kFencedLeaderEpoch), kAnsweredAt, kBackoff), Step::kNone);
+  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kFencedLeaderEpoch), kAnsweredAt, kBackoff),
+            FollowerStep::kNone);
   EXPECT_EQ(it.state(), State::kStopped);
   EXPECT_FALSE(it.ready(kAnsweredAt + 100 * kBackoff));
   it.start(e4, at(10));
@@ -92,18 +95,19 @@ TEST(Follower, FencedItWaitsForTheMetadata) {
 TEST(Follower, OutOfRangeItAsksWhereTheLeadersLogLies) {
   Follower it(e3, at(10));
   EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff),
-            Step::kAskRange);
-  EXPECT_EQ(it.on_leader_range(e2, ErrorCode::kNone, kAnsweredAt, kBackoff), Step::kNone);
-  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNone, kAnsweredAt, kBackoff), Step::kRestart);
+            FollowerStep::kAskRange);
+  EXPECT_EQ(it.on_leader_range(e2, ErrorCode::kNone, kAnsweredAt, kBackoff), FollowerStep::kNone);
+  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNone, kAnsweredAt, kBackoff), FollowerStep::kRestart);
   it.on_log(e3, at(40), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.position().end, Offset(40));
 
   ASSERT_EQ(it.on_answer(answer(e3, 40, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff),
-            Step::kAskRange);
-  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNotLeaderOrFollower, kAnsweredAt, kBackoff), Step::kNone);
+            FollowerStep::kAskRange);
+  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNotLeaderOrFollower, kAnsweredAt, kBackoff),
+            FollowerStep::kNone);
   EXPECT_TRUE(it.ready(kAnsweredAt + kBackoff));
   ASSERT_EQ(it.on_answer(answer(e3, 40, ErrorCode::kOffsetOutOfRange), kAnsweredAt + kBackoff, kBackoff),
-            Step::kAskRange);
+            FollowerStep::kAskRange);
   it.on_leader_range(e3, ErrorCode::kFencedLeaderEpoch, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.state(), State::kStopped);
 }
@@ -112,21 +116,21 @@ TEST(Follower, WhatCouldNotBeAppendedIsFetchedAgain) {
   for (ErrorCode error :
        {ErrorCode::kCorruptMessage, ErrorCode::kInvalidRecord, ErrorCode::kKafkaStorageError}) {
     Follower it(e3, at(10));
-    ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+    ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), FollowerStep::kAppend);
     it.on_log(e3, at(0), error, kAnsweredAt, kBackoff);
     EXPECT_FALSE(it.ready(kAnsweredAt));
     EXPECT_TRUE(it.ready(kAnsweredAt + kBackoff)) << error_name(error);
     EXPECT_EQ(it.position(), at(10));
   }
   Follower it(e3, at(10));
-  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), FollowerStep::kAppend);
   it.on_log(e3, at(0), ErrorCode::kNotLeaderOrFollower, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.state(), State::kStopped);
 }
 
 TEST(Follower, StartedInTheSameEpochItGoesOn) {
   Follower it(e3, at(10));
-  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), FollowerStep::kAppend);
   it.start(e3, at(10));
   EXPECT_EQ(it.state(), State::kBusy);
 }
@@ -166,16 +170,18 @@ TEST(Follower, LogWithoutEpochsClaimsEpoch0UntilTheLeaderHasCheckedIt) {
 
   Follower it(e3, at(10, kNoLeaderEpoch));
   it.on_answer(answer(e3, 10, ErrorCode::kNotLeaderOrFollower), kAnsweredAt, kBackoff);
-  ASSERT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff), Step::kTruncate);
+  ASSERT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff),
+            FollowerStep::kTruncate);
   it.on_log(e3, {}, ErrorCode::kKafkaStorageError, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.last_fetched_epoch(), LeaderEpoch(0)) << "the truncation failed";
-  ASSERT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff), Step::kTruncate);
+  ASSERT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff),
+            FollowerStep::kTruncate);
   it.on_log(e3, at(8, kNoLeaderEpoch), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.last_fetched_epoch(), kNoLeaderEpoch);
 
   it.start(e4, at(8, kNoLeaderEpoch));
   EXPECT_EQ(it.last_fetched_epoch(), LeaderEpoch(0));
-  ASSERT_EQ(it.on_answer(answer(e4, 8), kAnsweredAt, kBackoff), Step::kAppend);
+  ASSERT_EQ(it.on_answer(answer(e4, 8), kAnsweredAt, kBackoff), FollowerStep::kAppend);
   it.on_log(e4, at(9, e4), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.last_fetched_epoch(), e4);
 }

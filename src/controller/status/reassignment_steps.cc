@@ -11,7 +11,7 @@ namespace {
 constexpr int kStepAssignBoth = 2, kStepJoinIsr = 4, kStepElect = 7, kStepLeaveIsr = 8,
               kStepAssignTarget = 10;
 
-ReplicaList except(const ReplicaList& all, const ReplicaList& excluded) {
+ReplicaList ids_not_in(const ReplicaList& all, const ReplicaList& excluded) {
   return all.where([&](int32_t id) { return !excluded.contains(BrokerId(id)); });
 }
 
@@ -38,12 +38,12 @@ void add_completion(PartitionShape partition, const PartitionShape& after,
                     std::vector<ReassignmentStep>& steps) {
   if (std::exchange(partition.leader, after.leader) != after.leader && after.leader != kNoBroker)
     steps.push_back(step_to(kStepElect, fmt::format("elect {}", after.leader.value), partition));
-  if (const ReplicaList leaving = except(std::exchange(partition.isr, after.isr), after.isr);
+  if (const ReplicaList leaving = ids_not_in(std::exchange(partition.isr, after.isr), after.isr);
       !leaving.empty())
     steps.push_back(
         step_to(kStepLeaveIsr, fmt::format("remove {} from the ISR", ids_text(leaving)), partition));
   const ReplicaList deleted =
-      except(partition.replicas, after.replicas).where([](int32_t id) { return id >= 0; });
+      ids_not_in(partition.replicas, after.replicas).where([](int32_t id) { return id >= 0; });
   const std::string deletion = deleted.empty() ? "" : fmt::format("delete {}, and ", ids_text(deleted));
   steps.push_back(step_to(kStepAssignTarget, deletion + "assign only the target", after));
 }
@@ -61,18 +61,18 @@ std::vector<ReassignmentStep> reassignment_steps(const Transition& transition) {
   std::vector<ReassignmentStep> steps;
   if (!is_moving(before)) steps.push_back(step_to(std::nullopt, "initial state", before));
   if (is_moving(after) && (before.adding != after.adding || before.removing != after.removing)) {
-    const ReplicaList target = except(after.replicas, after.removing);
+    const ReplicaList target = ids_not_in(after.replicas, after.removing);
     steps.push_back(step_to(kStepAssignBoth,
                             fmt::format("assign the target {} beside the old replicas", ids_text(target)),
                             after));
     return steps;
   }
-  const bool has_target = except(before.adding, after.replicas).empty() &&
-                          except(before.removing, after.replicas) == before.removing;
+  const bool has_target = ids_not_in(before.adding, after.replicas).empty() &&
+                          ids_not_in(before.removing, after.replicas) == before.removing;
   if (!is_moving(after) && !has_target) return {step_to(std::nullopt, "cancel the reassignment", after)};
 
   PartitionShape joined = before;
-  if (const ReplicaList joining = except(after.isr, before.isr); !joining.empty()) {
+  if (const ReplicaList joining = ids_not_in(after.isr, before.isr); !joining.empty()) {
     joined.isr = followed_by(before.isr, joining);
     steps.push_back(step_to(kStepJoinIsr, fmt::format("add {} to the ISR", ids_text(joining)),
                             is_moving(after) ? after : joined));

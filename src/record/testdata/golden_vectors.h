@@ -15,7 +15,7 @@ namespace moldau::test {
 using Json = boost::json::value;
 
 inline std::vector<Json> golden_vectors(const std::string& file) {
-  std::ifstream in(std::string(MOLDAU_TESTDATA) + "/" + file + ".jsonl.zst", std::ios::binary);
+  std::ifstream in("src/record/testdata/" + file + ".jsonl.zst", std::ios::binary);
   const std::string compressed((std::istreambuf_iterator<char>(in)), {});
   Decompressor decompressor;
   std::istringstream lines(decompressor.whole(Codec::kZstd, as_bytes(compressed), 64 << 20).value());

@@ -13,9 +13,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class Broker {
+class CleanedBroker {
  public:
-  explicit Broker(uint64_t seed)
+  explicit CleanedBroker(uint64_t seed)
       : world({.seed = seed}), node(world.add_node("n", {}, {.lanes = 2, .disk = {}})) {
     EXPECT_TRUE(node.disk().create_directories("/data"));
     world.on_log([this](sim::SimNode&, io::Level, std::string_view, std::string_view line) {
@@ -32,7 +32,7 @@ class Broker {
       };
     partitions = std::make_unique<Partitions>(std::move(lanes));
   }
-  ~Broker() {
+  ~CleanedBroker() {
     cleaner.reset();
     retention.reset();
   }
@@ -135,7 +135,7 @@ LogOptions compacted() {
 }
 
 TEST(LogCleaner, CompactsTheDirtiestUntilNothingIsLeft) {
-  Broker broker(1);
+  CleanedBroker broker(1);
   std::vector<TopicPartition> ids;
   for (int i = 0; i < 3; ++i) {
     ids.push_back(broker.add(i, compacted()));
@@ -156,7 +156,7 @@ TEST(LogCleaner, CompactsTheDirtiestUntilNothingIsLeft) {
 }
 
 TEST(LogCleaner, KeepsToItsRate) {
-  Broker broker(2);
+  CleanedBroker broker(2);
   const TopicPartition id = broker.add(0, compacted());
   broker.fill(id, 1000, 10);
   const int64_t bytes = broker.size(id);
@@ -168,7 +168,7 @@ TEST(LogCleaner, KeepsToItsRate) {
 }
 
 TEST(LogCleaner, ANewRateAppliesToARunningCompaction) {
-  Broker broker(2);
+  CleanedBroker broker(2);
   broker.fill(broker.add(0, compacted()), 1000, 10);
   broker.start_cleaner({.bytes_per_second = 1, .backoff_ms = 1});
   ASSERT_FALSE(broker.world.run_until([&] { return broker.progress > 0; }, 60s));
@@ -177,7 +177,7 @@ TEST(LogCleaner, ANewRateAppliesToARunningCompaction) {
 }
 
 TEST(LogCleaner, ANewBackoffEndsTheOldOne) {
-  Broker broker(2);
+  CleanedBroker broker(2);
   broker.fill(broker.add(0, compacted()), 1000, 10);
   broker.start_cleaner({.backoff_ms = std::numeric_limits<int64_t>::max()});
   ASSERT_FALSE(broker.world.run_until([&] { return broker.progress > 0; }, 60s));
@@ -186,7 +186,7 @@ TEST(LogCleaner, ANewBackoffEndsTheOldOne) {
 }
 
 TEST(LogCleaner, ABackoffOfZeroStillPauses) {
-  Broker broker(2);
+  CleanedBroker broker(2);
   broker.fill(broker.add(0, compacted()), 100, 10);
   const auto reads = broker.node.disk().calls(sim::DiskCall::kRead);
   const auto began = [&] { return broker.node.disk().calls(sim::DiskCall::kRead) > reads; };
@@ -198,7 +198,7 @@ TEST(LogCleaner, ABackoffOfZeroStillPauses) {
 
 TEST(LogCleaner, APartitionThatRetiresDoesNotWaitForIt) {
   for (const double rate : {1.0, 1e6}) {
-    Broker broker(3);
+    CleanedBroker broker(3);
     const TopicPartition id = broker.add(0, compacted());
     broker.fill(id, 1000, 10);
     broker.start_cleaner({.bytes_per_second = rate, .backoff_ms = 1});
@@ -212,11 +212,12 @@ TEST(LogCleaner, APartitionThatRetiresDoesNotWaitForIt) {
 }
 
 TEST(LogCleaner, ADamagedLogIsLeftAloneAndOthersGoOn) {
-  Broker broker(4);
+  CleanedBroker broker(4);
   const TopicPartition bad = broker.add(0, compacted()), good = broker.add(1, compacted());
   broker.fill(bad, 200, 10);
   broker.fill(good, 100, 10);
-  broker.node.disk().flip_bit(Broker::directory(0) + "/" + offset_file_name(Offset(0), kLogSuffix), 80);
+  broker.node.disk().flip_bit(CleanedBroker::directory(0) + "/" + offset_file_name(Offset(0), kLogSuffix),
+                              80);
   const int64_t before = broker.size(bad);
   broker.start_cleaner({.backoff_ms = 1000});
   ASSERT_TRUE(broker.world.run_until([&] { return broker.progress == 1; }, 60s));
@@ -228,7 +229,7 @@ TEST(LogCleaner, ADamagedLogIsLeftAloneAndOthersGoOn) {
 }
 
 TEST(LogCleaner, ABrokenDiskIsTold) {
-  Broker broker(5);
+  CleanedBroker broker(5);
   const TopicPartition id = broker.add(0, compacted());
   broker.fill(id, 200, 10);
   broker.node.disk().inject({.call = sim::DiskCall::kWrite, .path_part = std::string(kCleanedSuffix)});
@@ -238,7 +239,7 @@ TEST(LogCleaner, ABrokenDiskIsTold) {
 }
 
 TEST(LogCleaner, AFullDiskPasses) {
-  Broker broker(6);
+  CleanedBroker broker(6);
   const TopicPartition id = broker.add(0, compacted());
   broker.fill(id, 200, 10);
   broker.node.disk().inject({.call = sim::DiskCall::kWrite,
@@ -252,7 +253,7 @@ TEST(LogCleaner, AFullDiskPasses) {
 }
 
 TEST(LogRetention, ByTimeAndSizeWithADelayForTheFiles) {
-  Broker broker(7);
+  CleanedBroker broker(7);
   LogOptions by_time{.segment_bytes = 2000, .retention_ms = 60000, .file_delete_delay_ms = 30000};
   LogOptions by_size{
       .segment_bytes = 2000, .retention_ms = -1, .retention_bytes = 5000, .file_delete_delay_ms = 30000};
@@ -278,7 +279,7 @@ TEST(LogRetention, ByTimeAndSizeWithADelayForTheFiles) {
 }
 
 TEST(LogCleaner, CompactAndDeleteTogether) {
-  Broker broker(8);
+  CleanedBroker broker(8);
   LogOptions both = compacted();
   both.cleanup_delete = true;
   both.retention_ms = 60000;
@@ -292,7 +293,7 @@ TEST(LogCleaner, CompactAndDeleteTogether) {
 }
 
 TEST(LogCleaner, ACompactionOnAStalledLaneHoldsUpNoOther) {
-  Broker broker(2);
+  CleanedBroker broker(2);
   const TopicPartition stuck = broker.add(0, compacted()), other = broker.add(1, compacted());
   ASSERT_NE(broker.partitions->lane_of(stuck), broker.partitions->lane_of(other));
   broker.fill(stuck, 3000, 10);

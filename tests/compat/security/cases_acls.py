@@ -192,7 +192,7 @@ def authorizer_agrees_with_kafka_on_random_cases(context):
     context.folder.mkdir(parents=True, exist_ok=True)
     cases = context.folder / "cases.tsv"
     run(kafka.java(str(source), [context.options.seed, 100_000, cases]), within=280, check=True)
-    done = run([ROOT / "build/release/security_authorizer_test", "--gtest_filter=Authorizer.AgreesWithKafka"],
+    done = run([ROOT / "build/release/security_test", "--gtest_filter=Authorizer.AgreesWithKafka"],
                env={**os.environ, "MOLDAU_AUTHORIZER_CASES": str(cases)})
     assert done.returncode == 0 and "[  PASSED  ] 1 test" in done.stdout, done.stdout[-3000:]
 

@@ -8,7 +8,7 @@
 namespace moldau::test {
 
 inline std::string golden(const std::string& name) {
-  std::ifstream in(std::string(MOLDAU_TESTDATA) + "/kafka_files.txt");
+  std::ifstream in("src/log/state/testdata/kafka_files.txt");
   std::string word, hex;
   for (std::string line; std::getline(in, line);) {
     const size_t space = line.find(' ');
