@@ -16,6 +16,7 @@ sys.path[:0] = [str(HERE), str(HERE / "wire")]
 pytest.register_assert_rewrite("compat", "controller_comparison", "harness", "pair", "recording")
 from harness import cases, processes, sanitizers  # noqa: E402
 from harness.broker import KINDS  # noqa: E402
+import long_tests  # noqa: E402
 
 os.environ["MOLDAU_CONTEXT"] = "none"  # the developer's current context may be a real cluster
 
@@ -96,8 +97,15 @@ def pytest_pycollect_makemodule(module_path, parent):
     return CaseFile.from_parent(parent, path=module_path) if module_path.name.startswith(CASE_FILES) else None
 
 
+@pytest.hookimpl(tryfirst=True)  # before pytest applies -m
 def pytest_collection_modifyitems(config, items):
     options = config.option
+    long = long_tests.cases()
+    for item in items:
+        if item.originalname in long:
+            item.add_marker("long")
+    if config.args == ["tests"] and (unknown := long - {item.originalname for item in items}):
+        raise pytest.UsageError(f"tests/long_tests.txt names cases that do not exist: {', '.join(sorted(unknown))}")
     named = options.keyword or any("::" in argument for argument in config.args)
 
     def chosen(item):

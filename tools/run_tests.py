@@ -10,6 +10,7 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 
+import long_tests
 from junit import Result, read_junit
 from passed_parts import PassedParts
 from progress import showing, status_in
@@ -23,12 +24,14 @@ QUICK_WORKERS = min(3 * CORES, 16)  # most cases only wait
 SLOW_WORKERS = min(2 * CORES, 6)    # many start JVMs, which need CPU and up to 3 GB a case
 PART_LIMIT_S = 5400
 BACKGROUND_LIMIT_S = 3 * PART_LIMIT_S  # such a part may get hardly any CPU until the others have ended
-SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster|(Slow)?ForcedFeature)"
+SIMULATION = r"^sim_(whole_)?test/(ClusterRunTest\.NoInvariant|SlowCluster|(Slow)?ForcedFeature)"
+SLOW_SIMULATION = r"^sim_test/Slow(Cluster|ForcedFeature)"
 # Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
 MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
 # ASan records a stack for every allocation. For whole stacks in a report, run the failed test by hand.
 SHORT_STACKS = "malloc_context_size=4"
 FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
+CHECKS = "tests/checks"  # they need clang, so they belong to ./dev check
 THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed",
                           "console_logs_users_in_and_obeys_acls", "console_follows_a_reassignment",
                           "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one",
@@ -88,14 +91,14 @@ class Run:
         self.times.append(f"{name:32}{seconds:6.0f} s" + (f"  {len(results)} tests" if results else ""))
         print("\n".join([*lines, f"   {self.times[-1]}"]), flush=True)
 
-    def parts(self, *parts: Part, background: Part | None = None) -> None:
-        """Runs the parts in order. The background part must not depend on time: it gets only the CPU that the others leave."""
+    def parts(self, *parts: Part, background: Part | None = None) -> bool:
+        """Runs the parts in order, and returns whether the background part passed. That part must not depend on time: it gets only
+        the CPU that the others leave."""
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             pending = pool.submit(self.part, background, 19) if background else None
             for part in parts:
                 self.part(part)
-            if pending:
-                pending.result()
+            return pending.result() if pending else True
 
     def finish(self, seconds: float) -> int:
         print("\n".join(["", *self.times, f"{'total':32}{seconds:6.0f} s"]))
@@ -117,7 +120,7 @@ def build(preset: str, *targets: str) -> Part:
 
 
 def ctest(name: str, preset: str, include: str = ".", exclude: Sequence[str] = (), environment: Mapping[str, str] | None = None) -> Part:
-    limit = BACKGROUND_LIMIT_S if include == SIMULATION else 3600
+    limit = BACKGROUND_LIMIT_S if include in (SIMULATION, SLOW_SIMULATION) else 3600
     return Part(name, ["ctest", "--test-dir", str(BUILD / preset), "--parallel", str(CORES), "--timeout", str(limit), "--output-on-failure",
                        "--output-junit", "{report}", "-R", include, "-E", "|".join(exclude) or "^$"], environment or {})
 
@@ -143,19 +146,36 @@ def fuzzing(flags: Sequence[str]) -> Part:
     return pytest("fuzzing", "fuzz", CORES, "tests/fuzz", *flags)
 
 
-def run_default(run: Run, slow: bool) -> None:
-    flags, not_slow = (["--all"], []) if slow else ([], ["/Slow"])
+def cases(name: str, markers: str, workers: int, *flags: str) -> Part:
+    return pytest(name, f"{markers} and not fuzz", workers, f"--ignore={CHECKS}", *flags)
+
+
+def checks_tests() -> Part:
+    return pytest("tests of the checks", "", CORES, CHECKS)
+
+
+def run_quick(run: Run) -> None:
+    if not run.part(build("release", "moldau", "loadgen", "call_counter")):
+        return
+    if run.parts(console_unit_tests(), cases("cases", "not long and not alone and not full", QUICK_WORKERS), background=build("release", "all")):
+        run.part(ctest("unit tests", "release", exclude=[SIMULATION, "/Slow", *long_tests.unit_test_patterns()]))
+    run.part(cases("cases that run alone", "alone and not long and not full", 0))
+
+
+def run_long(run: Run) -> None:
     if not run.part(build("release", "all", "loadgen", "call_counter")):
         return
-    cases = [pytest("cases", "not alone and not full and not fuzz", QUICK_WORKERS)]
-    if slow:
-        run.part(Part("install Kafka and clients", [sys.executable, "tests/clients/install.py"], is_test=False))
-        run.part(Part("build packages", [str(ROOT / "dev"), "package"], is_test=False))
-        cases.append(pytest("slow cases", "full and not alone", SLOW_WORKERS, "--all"))
-    run.part(ctest("unit tests", "release", exclude=[SIMULATION, *not_slow]))
-    run.part(console_unit_tests())
-    run.parts(*cases, background=ctest("simulation", "release", SIMULATION, not_slow))
-    run.part(pytest("cases that run alone", "alone", 0, *flags))
+    run.part(ctest("long unit tests", "release", "|".join(long_tests.unit_test_patterns())))
+    run.parts(cases("long cases", "long and not alone and not full", QUICK_WORKERS), background=ctest("simulation", "release", SIMULATION, ["/Slow"]))
+    run.part(cases("long cases that run alone", "alone and long and not full", 0))
+
+
+def run_slow(run: Run) -> None:
+    run.part(Part("install Kafka and clients", [sys.executable, "tests/clients/install.py"], is_test=False))
+    run.part(Part("build packages", [str(ROOT / "dev"), "package"], is_test=False))
+    run.part(ctest("slow unit tests", "release", "/Slow", [SIMULATION]))
+    run.parts(cases("slow cases", "full and not alone", SLOW_WORKERS, "--all"), background=ctest("slow simulation", "release", SLOW_SIMULATION))
+    run.part(cases("slow cases that run alone", "full and alone", 0, "--all"))
 
 
 def run_sanitized(run: Run, slow: bool) -> None:
@@ -176,18 +196,26 @@ def run_sanitized(run: Run, slow: bool) -> None:
     run.part(fuzzing(["--all"] if slow else []))
 
 
+def test_binary(name: str) -> str:
+    """The release preset has one binary for each top-level folder: log_test also has the tests of log_repair_test."""
+    return next((f"{folder.name}_test" for folder in (ROOT / "src").iterdir() if name.startswith(f"{folder.name}_")), name)
+
+
 def run_named(run: Run, name: str, slow: bool) -> None:
     flags = ["--all"] if slow else []
     if name == "check":
         run.part(check())
+    elif name == "run_checks":
+        run.part(checks_tests())
     elif name == "run_console":
         run.part(console_unit_tests())
     elif name == "run_fuzz":
         if run.part(build("asan", "fuzzers")):
             run.part(fuzzing(flags))
     elif name.endswith("_test"):
-        if run.part(build("release", name)):
-            run.part(ctest(name, "release", f"^{name}/", [] if slow else ["/Slow"]))
+        binary = test_binary(name)
+        if run.part(build("release", binary)):
+            run.part(ctest(binary, "release", f"^{binary}/", [] if slow else ["/Slow"]))
     elif run.part(build("release", "moldau")):
         if name in FOLDERS:
             run.parts(pytest(name, "not alone", SLOW_WORKERS, FOLDERS[name], *flags), pytest(f"{name} alone", "alone", 0, FOLDERS[name], *flags))
@@ -198,9 +226,10 @@ def run_named(run: Run, name: str, slow: bool) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev test", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME",
-                        help="check, run_wire, run_compat, run_fuzz, run_console, a binary such as log_test, or a case")
+                        help="check, run_checks, run_wire, run_compat, run_fuzz, run_console, a binary such as log_test, or a case")
     parser.add_argument("-k", action="append", default=[], metavar="EXPRESSION", help="the cases of tests/ that pytest's -k picks")
-    parser.add_argument("--all", action="store_true", help="also the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
+    parser.add_argument("--long", action="store_true", help="only the long tests, which CI runs too: tests/long_tests.txt and the simulator's seeds")
+    parser.add_argument("--all", action="store_true", help="also the long and the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
     parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan, and the fuzzers; --all fuzzes longer")
     parser.add_argument("--resume", type=pathlib.Path, metavar="FOLDER",
                         help="skip the parts whose reports in that folder have passed on this commit; one folder for each kind of run")
@@ -208,14 +237,21 @@ def main() -> int:
     names = options.names + options.k
     if options.sanitize and names:
         parser.error("--sanitize takes no names")
+    if options.long and (names or options.all or options.sanitize):
+        parser.error("--long takes no names, and neither --all nor --sanitize")
     if options.resume and names:
         parser.error("--resume takes no names")
     LOGS.mkdir(parents=True, exist_ok=True)
     run, started = Run(PassedParts(ROOT, options.resume) if options.resume else None), time.monotonic()
     if options.sanitize:
         run_sanitized(run, options.all)
+    elif options.long:
+        run_long(run)
     elif not names:
-        run_default(run, options.all)
+        run_quick(run)
+        if options.all and not any(result.name.startswith("build") for result in run.results):  # a build has a result only if it fails
+            run_long(run)
+            run_slow(run)
     for name in names:
         run_named(run, name, options.all)
     return run.finish(time.monotonic() - started)
