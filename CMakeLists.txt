@@ -14,9 +14,11 @@ set(RARER_COLLECTIONS --param=ggc-min-heapsize=700000)
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  # With these settings, all checkouts share the cache's entries.
+  # With these settings, all checkouts share the cache's entries. The depend mode saves a run of the preprocessor for each miss.
+  # With huge pages, the compiler's heap takes fewer page faults.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_PCH_EXTSUM=1 CCACHE_IGNOREOPTIONS=${RARER_COLLECTIONS} ${CCACHE})
+      CCACHE_PCH_EXTSUM=1 CCACHE_DEPEND=1 CCACHE_IGNOREOPTIONS=${RARER_COLLECTIONS} GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
+  add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 endif()
 
 find_program(MOLD mold)
