@@ -63,7 +63,7 @@ function ReassignmentSteps({ transitions }: { transitions: Api["Transition"][] }
     <Card title="Reassignment steps" aside={<span class="muted">Oldest first</span>}>
       <Table
         rows={steps}
-        rowKey={({ offset, step }) => `${offset} ${step}`}
+        rowKey={({ offset, step, action }) => `${offset} ${step ?? action}`}
         columns={[
           { title: "Step", cell: ({ step }) => step ?? "" },
           { title: "Replicas", cell: ({ replicas }) => brokerList(replicas) },
