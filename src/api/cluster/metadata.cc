@@ -278,6 +278,9 @@ void answer(Services& services, Call& call, const Wanted& wanted, const Manner& 
   response.cluster_id = services.cluster_id(call.lane());
   add_brokers(response, image, manner.listener, still_listed(services, call, wanted),
               services.runtime.random());
+  // All are fenced, as when the last broker stops. After an empty list, librdkafka never returns to its bootstrap servers.
+  if (response.brokers.empty())
+    add_brokers(response, image, manner.listener, {services.node.id}, services.runtime.random());
   add_topics(response, image, wanted, manner);
   response.topics.insert(response.topics.end(), wanted.denied.begin(), wanted.denied.end());
   if (manner.cluster_operations) response.cluster_authorized_operations = manner.access.cluster_operations();

@@ -133,6 +133,13 @@ TEST_F(MetadataTest, TheControllerIsAnyUnfencedBroker) {
   EXPECT_EQ(bench.ask(all_topics(), 9).controller_id, -1);
 }
 
+TEST_F(MetadataTest, ABrokerListsItselfIfAllAreFenced) {
+  bench.images.image = TestImage().broker(1, {"PLAINTEXT"}, true).broker(2, {"PLAINTEXT"}, true).take();
+  const auto response = bench.ask(all_topics(), 9);
+  ASSERT_EQ(response.brokers.size(), 1u);
+  EXPECT_EQ(response.brokers[0].node_id, 1);
+}
+
 TEST_F(MetadataTest, PartitionsWithoutALeaderThatTheClientCanReach) {
   bench.images.image =
       TestImage()

@@ -1,4 +1,5 @@
 """The node as a process: signals, standard output, starts that are refused, directories that it is given."""
+import contextlib
 import os
 import signal
 import socket
@@ -8,7 +9,7 @@ import tarfile
 from harness import ROOT, batches, bodies
 from harness.broker import MOLDAU
 from harness.cases import case
-from harness.client import Closed, call
+from harness.client import Closed, Connection, call
 from harness.processes import Process, run
 from harness.waiting import wait_until
 
@@ -202,3 +203,16 @@ def a_directory_of_format_1_opens_whole(context):
             return response["error_code"] == 0 and [p["committed_offset"] for p in response["topics"][0]["partitions"]]
         assert wait_until(committed, 30, "the group's offsets") == [100, 100]
         broker.stop()
+
+
+@case()
+def a_stopping_node_never_lists_no_broker(context):
+    """After such a response, librdkafka forgets its bootstrap servers."""
+    broker = context.new_broker().start()
+    for _ in range(3):
+        with Connection(broker.port) as connection, contextlib.suppress(OSError, Closed):
+            broker.process.signal(signal.SIGTERM)
+            while True:
+                assert connection.call("Metadata", 1, {"topics": []})["brokers"]
+        assert broker.process.wait(30) == 0
+        broker.start()
