@@ -40,7 +40,7 @@ class S3Client::Attempts final : public Operation<http::Response> {
         from_ms(internal_limit("tier: S3 stall ms", kStallMs, 3000)));
     request.max_response_bytes = kMaxBodyBytes;
     if (call_.prepare && call_.prepare(call_.request, request)) {
-      attempts_ = 0;
+      attempts_ = throttled_ = 0;
       began_ = now();
     }
     ++attempts_;
@@ -70,10 +70,11 @@ class S3Client::Attempts final : public Operation<http::Response> {
     const bool rejects_keys = failure.error.cause == StoreError::Cause::kCredentials;
     if (rejects_keys) client_->parts_.credentials->invalidate();
     const bool may_pass = failure.is_transient || (rejects_keys && attempts_ == 1);  // keys are rotated
+    throttled_ += failure.is_throttling;
     const bool has_time =
         attempts_ == 1 || now() - began_ < client_->options_.call_timeout.value_or(kRetryTime);
-    if (!may_pass || (failure.may_have_effect && !call_.is_idempotent) || attempts_ == kMaxAttempts ||
-        !has_time)
+    if (!may_pass || (failure.may_have_effect && !call_.is_idempotent) ||
+        attempts_ - throttled_ == kMaxAttempts || !has_time)
       return fail({failure.error.cause, describe(failure.error.message)});
     if (failure.error.cause == StoreError::Cause::kTimeout)
       client_->stall_ = stall_ = std::make_shared<std::string>(describe(failure.error.message));
@@ -93,6 +94,7 @@ class S3Client::Attempts final : public Operation<http::Response> {
   S3Call call_;
   Instant began_;
   int attempts_ = 0;
+  int throttled_ = 0;  // of those; only the time limits them
   Credentials keys_;
   std::shared_ptr<const std::string> stall_;
   std::shared_ptr<void> exchange_;

@@ -94,7 +94,12 @@ S3Failure classify_failure(const http::Response& response, std::string_view regi
     message += fmt::format("{}: {}", code, s3::xml_text(response.body, "Error/Message"));
   if (is_elsewhere && rule.cause == StoreError::Cause::kRegion)
     message += fmt::format(" (the bucket is in {}, not in {})", actual, region);
-  return {{rule.cause, message}, rule.is_transient, response.status / 100 != 4 && code != "SlowDown", code};
+  const bool is_throttling = code == "SlowDown" || response.status == 429;
+  return {{rule.cause, message},
+          rule.is_transient,
+          response.status / 100 != 4 && !is_throttling,
+          code,
+          is_throttling};
 }
 
 }  // namespace moldau::object_store

@@ -9,7 +9,8 @@ struct S3Failure {
   StoreError error;
   bool is_transient = false;
   bool may_have_effect = true;
-  std::string code{};  // S3's, such as NoSuchKey
+  std::string code{};          // S3's, such as NoSuchKey
+  bool is_throttling = false;  // the store works, and asks for fewer requests
 };
 
 S3Failure classify_failure(const http::ClientError& error);

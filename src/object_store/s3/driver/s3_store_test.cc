@@ -75,14 +75,24 @@ TEST_F(S3StoreTest, ReportsAStallFromTheFirstTimeoutToTheNextResponse) {
 }
 
 TEST_F(S3StoreTest, GivesUpAfterFourAttemptsOnNewConnectionsAndHidesCredentials) {
-  server_.next_faults.assign(9, kSlowDown);
+  server_.next_faults.assign(9, kServerError);
   const auto result = get({"k"});
   ASSERT_EQ(cause(result), Cause::kUnavailable);
-  EXPECT_EQ(result.error().message, "GET s3:9000/bucket/k: status 503, SlowDown: [hidden]");
+  EXPECT_EQ(result.error().message, "GET s3:9000/bucket/k: status 500, InternalError: [hidden]");
   EXPECT_EQ(server_.requests, 4);
   EXPECT_EQ(server_.connections, 4);
   server_.stop(sim::Crash::kProcessKill);
   EXPECT_EQ(cause(get({"k"})), Cause::kUnreachable);
+}
+
+TEST_F(S3StoreTest, SlowsDownWhileThrottledAndGivesUpAfterTheCallTimeout) {
+  ASSERT_TRUE(put({"k", "content"}));
+  server_.next_faults.assign(6, kSlowDown);
+  EXPECT_EQ(get({"k"}).value().bytes, "content");
+  server_.next_faults.assign(1000, kSlowDown);
+  server_.requests = 0;
+  EXPECT_EQ(cause(get({"k"})), Cause::kUnavailable);
+  EXPECT_LT(server_.requests, 30);
 }
 
 TEST_F(S3StoreTest, AnErrorInsideStatus200IsNoSuccess) {
