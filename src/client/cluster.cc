@@ -53,12 +53,14 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
   const bool is_bootstrap = std::ranges::find(options_.bootstrap, at) != options_.bootstrap.end();
   std::string what_to_do;
   switch (why.kind) {
+    case io::IoError::Kind::kEnded:
     case io::IoError::Kind::kClosed:
       what_to_do =
           "The listener may require TLS or SASL: give its security.protocol in the file of --command-config. "
           "The broker may also have reached a connection limit";
       break;
-    case io::IoError::Kind::kDenied:
+    case io::IoError::Kind::kTls:
+    case io::IoError::Kind::kSasl:
       what_to_do = "Check the client properties that --command-config names";
       break;
     default:

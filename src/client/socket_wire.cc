@@ -12,7 +12,7 @@ namespace {
 
 std::string admin_port_failure(const http::ClientError& error) {
   using enum http::ClientError::Kind;
-  if (error.read_error && error.read_error->kind == io::IoError::Kind::kDenied)
+  if (error.read_error && error.read_error->kind == io::IoError::Kind::kTls)
     return "cannot be reached: " + error.read_error->message;
   switch (error.kind) {
     case kConnect: return "cannot be reached: " + error.message;

@@ -41,7 +41,7 @@ class NameResolver {
     if (name.overdue) return post(std::move(resolved), name.last);
     if (name.waiting.size() == kMaxWaitingPerName) {
       return post(std::move(resolved),
-                  std::unexpected(IoError{IoError::Kind::kRefused,
+                  std::unexpected(IoError{IoError::Kind::kUnreachable,
                                           "cannot resolve " + host + ": the name server does not respond"}));
     }
     name.waiting.push_back(std::move(resolved));

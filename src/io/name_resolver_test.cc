@@ -64,7 +64,7 @@ TEST_F(NameResolverTest, TheLastAddressesBridgeAnOutageOfTheNameServer) {
   EXPECT_EQ(results(), "1");
   succeed("a", "2");
   resolve("a");
-  fail_with("a", IoError::Kind::kRefused);
+  fail_with("a", IoError::Kind::kUnreachable);
   EXPECT_EQ(results(), "2");
   resolve("a");
   fail_with("a", IoError::Kind::kNotFound);

@@ -27,7 +27,7 @@ struct Endpoint {
 class Socket {
  public:
   virtual ~Socket() = default;  // closes, and drops what was asked of when_readable and when_writable
-  // Bytes moved; 0: it would block. kClosed once the peer has closed and everything was read.
+  // Bytes moved; 0: it would block. kEnded once the peer has closed and everything was read.
   virtual IoResult<size_t> read_some(std::span<const MutableBytes> into) = 0;
   // After a write that took less than it was offered, the next write must begin with the rest: TLS may have encrypted it.
   // `more_follows`: another write comes right behind, so a small piece may wait for it (MSG_MORE).

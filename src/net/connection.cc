@@ -140,7 +140,7 @@ bool Connection::read_once() {
   if (!socket_) return false;
   if (!count) {
     client_->gone->store(true, std::memory_order_relaxed);
-    end_input(count.error().kind == io::IoError::Kind::kClosed ? std::string() : count.error().message);
+    end_input(count.error().is_disconnect() ? std::string() : count.error().message);
   } else if (const auto& length = reader_.bad_length()) {
     refuse_length(*length);
   } else if (sasl_ && !sasl_->has_authenticated() && !sasl_->may_hold(reader_.held())) {
@@ -437,7 +437,7 @@ bool Connection::send_front() {
     }
     sent = socket_->write_some(std::span<const Bytes>(parts.data(), count), file_follows);
   }
-  if (!sent && sent.error().kind == io::IoError::Kind::kClosed) {
+  if (!sent && sent.error().is_disconnect()) {
     output_failed_ = true;  // requests may still wait here or in the socket (N5)
     client_->gone->store(true, std::memory_order_relaxed);
     return true;

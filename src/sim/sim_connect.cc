@@ -71,7 +71,7 @@ void SimNetwork::syn_arrived(const std::shared_ptr<Attempt>& attempt, int server
                       syn(attempt);
                     else
                       finish(attempt,
-                             std::unexpected(IoError{IoError::Kind::kRefused,
+                             std::unexpected(IoError{IoError::Kind::kUnreachable,
                                                      attempt->to.text() + ": Connection timed out"}));
                   });
     return;

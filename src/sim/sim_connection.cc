@@ -30,8 +30,9 @@ SimSocket::~SimSocket() {
 }
 
 std::unexpected<IoError> SimSocket::closed() const {
-  return std::unexpected(IoError{IoError::Kind::kClosed, label_ + (mine().reset ? ": Connection reset by peer"
-                                                                                : ": closed by the peer")});
+  if (mine().reset)
+    return std::unexpected(IoError{IoError::Kind::kClosed, label_ + ": Connection reset by peer"});
+  return std::unexpected(IoError{IoError::Kind::kEnded, label_ + ": closed by the peer"});
 }
 
 bool SimSocket::readable() const {

@@ -26,13 +26,10 @@ std::string_view reason(IoError::Kind kind) {
     case IoError::Kind::kExists: return "File exists";
     case IoError::Kind::kNoSpace: return "No space left on device";
     case IoError::Kind::kBusy: return "Device or resource busy";
-    case IoError::Kind::kRefused: return "Connection refused";
-    case IoError::Kind::kClosed: return "Connection reset by peer";
     case IoError::Kind::kTooMany: return "Too many open files";
     case IoError::Kind::kDenied: return "Permission denied";
-    case IoError::Kind::kFailed: break;
+    default: return "Input/output error";  // a disk causes none of the kinds of a network
   }
-  return "Input/output error";
 }
 
 std::unexpected<IoError> disk_error(IoError::Kind kind, const std::string& path) {

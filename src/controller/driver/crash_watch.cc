@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
-#include "io/connect_error.h"
 #include "protocol/messages/broker_heartbeat.h"
 
 namespace moldau {
@@ -85,7 +84,7 @@ void CrashWatch::on_connected(const CrashDetector::Probe& probe,
     result.accepted_by = CrashDetector::Address{peer.host, peer.port};
     socket->reset();
   } else {
-    result.refused = io::is_connection_refused(socket.error());
+    result.refused = socket.error().kind == io::IoError::Kind::kRefused;
   }
   const std::string address = io::Endpoint{probe.to.host, probe.to.port}.text();
   if (const auto epoch = detector_.on_probe_result(probe, result, now()))

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "io/connect_error.h"
 
 namespace moldau::http {
 
@@ -87,8 +86,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   void on_connected(io::IoResult<std::unique_ptr<io::Socket>> socket) {
     if (!socket)
       return give_up(
-          {kConnect, socket.error().message, std::nullopt,
-           socket.error().kind == io::IoError::Kind::kDenied && socket.error().message.contains("TLS")});
+          {kConnect, socket.error().message, std::nullopt, socket.error().kind == io::IoError::Kind::kTls});
     socket_ = *std::move(socket);
     write();
   }
@@ -149,7 +147,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     if (const Status ended = parser_.put_end(); !ended)
       return give_up({ended.error().code == ErrorCode::kNetworkException ? kIncomplete : kNotHttp,
                       ended.error().message, error});
-    if (!io::is_end_of_stream(error))
+    if (error.kind != io::IoError::Kind::kEnded)
       return give_up({kIncomplete, error.message, error});  // a reset or a TLS error ends no body
     succeed();
   }

@@ -52,8 +52,9 @@ IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint) {
       ::getaddrinfo(endpoint.host.c_str(), std::to_string(endpoint.port).c_str(), &hints, &found);
   if (code == EAI_SYSTEM) return system_error(errno, "cannot resolve " + endpoint.host);
   if (code != 0) {
-    return std::unexpected(IoError{code == EAI_NONAME ? IoError::Kind::kNotFound : IoError::Kind::kRefused,
-                                   "cannot resolve " + endpoint.host + ": " + ::gai_strerror(code)});
+    return std::unexpected(
+        IoError{code == EAI_NONAME ? IoError::Kind::kNotFound : IoError::Kind::kUnreachable,
+                "cannot resolve " + endpoint.host + ": " + ::gai_strerror(code)});
   }
   std::vector<Tcp::endpoint> out;
   for (const addrinfo* at = found; at; at = at->ai_next) {

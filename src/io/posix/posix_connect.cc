@@ -90,7 +90,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt> {
   void fail(int reason) {
     IoError error = system_error(reason, "cannot connect to " + to_.text()).error();
     if (error.kind == IoError::Kind::kClosed)
-      error.kind = IoError::Kind::kRefused;  // timed out, or reset meanwhile
+      error.kind = IoError::Kind::kUnreachable;  // timed out, or reset meanwhile
     connected_(std::unexpected(std::move(error)));
   }
 

@@ -62,7 +62,7 @@ IoResult<size_t> PosixSocket::read_some(std::span<const MutableBytes> into) {
   do {
     n = ::recvmsg(descriptor_.get(), &message, 0);
   } while (n < 0 && errno == EINTR);
-  if (n == 0) return std::unexpected(IoError{IoError::Kind::kClosed, peer().text() + ": closed by the peer"});
+  if (n == 0) return std::unexpected(IoError{IoError::Kind::kEnded, peer().text() + ": closed by the peer"});
   if (n < 0) return blocked_or_failed(Poller::kRead);
   drained_ = static_cast<size_t>(n) < room;
   if (drained_) watch_.read_was_short();

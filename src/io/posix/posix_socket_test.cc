@@ -56,7 +56,7 @@ TEST_F(PosixSocket, AHalfClosedPeerStillGetsItsAnswer) {
   auto text = std::make_shared<std::string>();
   listen("127.0.0.1", [&](Socket& socket) {
     read_all(socket, text, SIZE_MAX, [&](const IoError* error) {
-      EXPECT_EQ(error->kind, IoError::Kind::kClosed);
+      EXPECT_EQ(error->kind, IoError::Kind::kEnded);
       write_all(socket, text, 0, [&] { reach(done_); });
     });
   });

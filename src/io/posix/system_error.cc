@@ -15,11 +15,11 @@ IoError::Kind kind_of(int error) {
     case EDQUOT: return IoError::Kind::kNoSpace;
     case EBUSY:
     case EADDRINUSE: return IoError::Kind::kBusy;
-    case ECONNREFUSED:
+    case ECONNREFUSED: return IoError::Kind::kRefused;
     case ENETUNREACH:
     case ENETDOWN:
     case EHOSTUNREACH:
-    case EHOSTDOWN: return IoError::Kind::kRefused;
+    case EHOSTDOWN: return IoError::Kind::kUnreachable;
     case EPIPE:
     case ECONNRESET:
     case ECONNABORTED:

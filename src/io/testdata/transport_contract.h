@@ -2,7 +2,6 @@
 // World as in runtime_contract.h, with `std::string host()`, a name of the machine, and `std::string
 // directory()` for files.
 #pragma once
-#include "io/connect_error.h"
 #include "io/testdata/runtime_contract.h"
 
 namespace moldau::io {
@@ -172,7 +171,7 @@ TYPED_TEST_P(TransportContract, ClosingDeliversWhatWasWritten) {
   });
   this->connect([&](Socket& socket) {
     read_all(socket, received, SIZE_MAX, [&](auto error) {
-      EXPECT_TRUE(is_end_of_stream(*error)) << error->message;
+      EXPECT_EQ(error->kind, IoError::Kind::kEnded) << error->message;
       uint8_t byte;
       EXPECT_FALSE(this->client_->read_some({&byte, 1}).has_value()) << "it stays closed";
       reach(this->done_);
@@ -189,7 +188,7 @@ TYPED_TEST_P(TransportContract, WritingToAClosedPeerFails) {
       const Bytes bytes = as_bytes("anybody there?");
       const auto n = this->client_->write_some(std::span(&bytes, 1));
       if (!n) {
-        EXPECT_EQ(n.error().kind, IoError::Kind::kClosed);
+        EXPECT_TRUE(n.error().is_disconnect());
         return reach(this->done_);
       }
       if (*n == 0) return this->client_->when_writable(push);
@@ -298,7 +297,7 @@ TYPED_TEST_P(TransportContract, Refusals) {
     this->listener_.reset();
   });
   const IoError refused = this->refusal(this->at_);
-  EXPECT_TRUE(is_connection_refused(refused)) << refused.message;
+  EXPECT_EQ(refused.kind, IoError::Kind::kRefused) << refused.message;
   EXPECT_NE(refused.message.find(text), std::string::npos) << refused.message;
   EXPECT_NE(this->refusal({"no-such-host.invalid", 9092}).message.find("no-such-host.invalid"),
             std::string::npos);

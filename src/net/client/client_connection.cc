@@ -78,7 +78,7 @@ MutableBytes ClientConnection::missing() {
 
 io::IoError ClientConnection::oddity() const {
   if (length_[0] == 0x15 && length_[1] == 0x03)
-    return {io::IoError::Kind::kDenied,
+    return {io::IoError::Kind::kTls,
             to_.text() + " speaks TLS, but security.protocol is not SSL or SASL_SSL"};
   return {io::IoError::Kind::kFailed, to_.text() + " responded with something that isn't the Kafka protocol"};
 }

@@ -120,10 +120,10 @@ void SaslClientSession::release() {
 
 void SaslClientSession::deny(std::string_view why) {
   const auto connection = connection_.shared_from_this();
-  std::string message = fmt::format("{}{} at {} failed: {}", kSaslFailurePrefix, transport_.mechanism(),
+  std::string message = fmt::format("SASL authentication with {} at {} failed: {}", transport_.mechanism(),
                                     server_.text(), escape_controls(why.substr(0, kMaxServerText)));
   transport_.report_failure(message);
-  connection->close({io::IoError::Kind::kDenied, std::move(message)});
+  connection->close({io::IoError::Kind::kSasl, std::move(message)});
 }
 
 }  // namespace moldau::net

@@ -1,6 +1,6 @@
 // SaslClientSession: the client side of SASL on one connection. It authenticates before the first request, and again before the
 // first request in the last part of a session's lifetime (KIP-368). Meanwhile it keeps the requests, in their order.
-// A failure closes the connection with an error of the kind kDenied.
+// A failure closes the connection with an error of the kind kSasl.
 // Owner: its connection.
 #pragma once
 #include <deque>
@@ -14,9 +14,7 @@
 
 namespace moldau::net {
 
-// The message of each failure starts with the first text. If the listener lacks the mechanism, the message ends with the second
-// text and the mechanisms that it has.
-inline constexpr std::string_view kSaslFailurePrefix = "SASL authentication with ";
+// If the listener lacks the mechanism, the failure's message ends with this text and the mechanisms that it has.
 inline constexpr std::string_view kEnabledMechanismsPrefix = "the listener enables only ";
 
 class SaslClientSession {

@@ -13,7 +13,7 @@ constexpr size_t kMaxHandshakeBytes = 256 << 10;
 constexpr std::string_view kPlainTextAlert{"\x15\x03\x03\x00\x02\x02\x0a", 7};
 
 std::unexpected<io::IoError> denied(std::string reason) {
-  return std::unexpected(io::IoError{io::IoError::Kind::kDenied, std::move(reason)});
+  return std::unexpected(io::IoError{io::IoError::Kind::kTls, std::move(reason)});
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ void HandshakeProbe::run(const std::vector<Target>& targets, std::function<void(
     target.transport->connect(lane_, target.address,
                               lifetime_.guard([this, place = attempt.first](
                                                   const io::IoResult<std::unique_ptr<io::Socket>>& socket) {
-                                if (!socket && socket.error().kind == io::IoError::Kind::kDenied)
+                                if (!socket && socket.error().kind == io::IoError::Kind::kTls)
                                   failures_.emplace(place->second, socket.error().message);
                                 connecting_.erase(place);
                                 if (connecting_.empty()) finish();

@@ -134,14 +134,13 @@ std::string Session::explain() const {
 std::optional<io::IoError> Session::error_of(int result) const {
   const int error = SSL_get_error(ssl_, result);
   if (error == SSL_ERROR_WANT_READ) return std::nullopt;
-  if (error == SSL_ERROR_ZERO_RETURN) return io::IoError{io::IoError::Kind::kClosed, "closed by the peer"};
-  return io::IoError{io::IoError::Kind::kDenied, explain()};
+  if (error == SSL_ERROR_ZERO_RETURN) return io::IoError{io::IoError::Kind::kEnded, "closed by the peer"};
+  return io::IoError{io::IoError::Kind::kTls, explain()};
 }
 
 io::IoResult<bool> Session::handshake(Bytes& in, std::string& out) {
   ERR_clear_error();
-  if (!ssl_ && !begin())
-    return std::unexpected(io::IoError{io::IoError::Kind::kDenied, take_openssl_error()});
+  if (!ssl_ && !begin()) return std::unexpected(io::IoError{io::IoError::Kind::kTls, take_openssl_error()});
   streams_ = {&in, &out};
   const int result = SSL_do_handshake(ssl_);
   if (result == 1) {
@@ -166,7 +165,7 @@ io::IoStatus Session::encrypt(Bytes plain, std::string& out) {
   streams_ = {nullptr, &out};
   size_t count = 0;
   if (plain.empty() || SSL_write_ex(ssl_, plain.data(), plain.size(), &count) == 1) return {};
-  return std::unexpected(io::IoError{io::IoError::Kind::kDenied, take_openssl_error()});
+  return std::unexpected(io::IoError{io::IoError::Kind::kTls, take_openssl_error()});
 }
 
 void Session::close(std::string& out) {

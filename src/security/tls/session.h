@@ -25,7 +25,7 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   // Each of these takes what it needs from the front of `in`, and appends what is to be sent to `out`, after an error too.
-  // An error has the kind kDenied, or kClosed if the peer has ended the session.
+  // An error has the kind kTls, or kEnded if the peer has ended the session.
   io::IoResult<bool> handshake(Bytes& in, std::string& out);                      // true: it has ended
   io::IoResult<size_t> decrypt(Bytes& in, MutableBytes plain, std::string& out);  // 0: it needs more of `in`
   io::IoStatus encrypt(Bytes plain, std::string& out);

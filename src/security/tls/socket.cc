@@ -95,7 +95,7 @@ io::IoResult<size_t> Socket::decrypt(Bytes& in, MutableBytes into) {
   auto count = session_->decrypt(in, into, unsent_);
   // A peer that provokes alerts and does not read them would fill the memory.
   if (unsent_.size() > 2 * kBatchBytes)
-    return std::unexpected(io::IoError{io::IoError::Kind::kDenied, "the peer does not read TLS alerts"});
+    return std::unexpected(io::IoError{io::IoError::Kind::kTls, "the peer does not read TLS alerts"});
   if (!count) count.error().message = peer().text() + ": TLS: " + count.error().message;
   return count;
 }
@@ -144,7 +144,7 @@ void Socket::when_writable(io::Task task) {
 
 // A peer that has only ended its own direction still gets its responses.
 std::optional<io::IoError> Socket::write_failure() const {
-  return failure_ && (!session_ || failure_->kind != io::IoError::Kind::kClosed) ? failure_ : std::nullopt;
+  return failure_ && (!session_ || !failure_->is_disconnect()) ? failure_ : std::nullopt;
 }
 
 io::IoStatus Socket::write_below(Bytes& records) {

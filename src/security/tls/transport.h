@@ -2,7 +2,7 @@
 //
 //   listen   hands over a socket before its handshake, so that connection limits count it. The socket becomes readable when
 //            the handshake has ended; if that failed, the read reports why.
-//   connect  calls back after the handshake, with the host name verified. A failure of TLS has the kind kDenied.
+//   connect  calls back after the handshake, with the host name verified. A failure of TLS has the kind kTls.
 //
 // The computations of a handshake run in the runtime's pool, one at a time for each lane and direction.
 // Any lane may use it. Its sockets may outlive it. Destroying it drops the connects under way, so like a socket it is

@@ -136,7 +136,7 @@ TEST_P(TlsTransport, EveryByteArrivesAlthoughTheWriterClosesAtOnce) {
   ASSERT_TRUE(file->write_at(0, as_bytes(content)));
   server_.post([&] { send_and_close(as_bytes(content), *file, seed % 4 == 0 ? 9000 : 60, 1'200'000, 0); });
   ASSERT_TRUE(until([&] { return connected_.error.has_value(); }));
-  EXPECT_EQ(connected_.error->kind, io::IoError::Kind::kClosed);
+  EXPECT_TRUE(connected_.error->is_disconnect());
   EXPECT_TRUE(connected_.received == content) << connected_.received.size();
 }
 

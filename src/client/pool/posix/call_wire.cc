@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/client/sasl_client_session.h"
-
 namespace moldau::client {
 namespace {
 
@@ -62,7 +60,7 @@ std::vector<io::IoResult<Buffer>> CallWire::send(std::vector<Outgoing> batch, Du
   std::vector<Outgoing> again;
   std::vector<size_t> places;
   for (auto& [place, out] : first_requests) {
-    if (results[place] || results[place].error().kind != io::IoError::Kind::kClosed) continue;
+    if (results[place] || !results[place].error().is_disconnect()) continue;
     again.push_back(std::move(out));
     places.push_back(place);
   }
@@ -87,9 +85,8 @@ void CallWire::note_failure(const io::Endpoint& at, const io::IoError& error, Du
     findings_.silent.insert(at.text());
     missed_limits_[at.text()] = limit;
   }
-  if (error.kind != io::IoError::Kind::kDenied) return;
-  (error.message.starts_with(net::kSaslFailurePrefix) ? findings_.sasl_failure : findings_.tls_failure) =
-      error.message;
+  if (error.kind == io::IoError::Kind::kTls) findings_.tls_failure = error.message;
+  if (error.kind == io::IoError::Kind::kSasl) findings_.sasl_failure = error.message;
 }
 
 io::IoResult<http::Response> CallWire::get(const io::Endpoint& /*at*/, const std::string& /*target*/,

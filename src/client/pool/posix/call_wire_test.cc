@@ -83,8 +83,7 @@ TEST_F(CallWireTest, RetriesOfACancelledCallEndWithoutWaiting) {
 }
 
 TEST_F(CallWireTest, ARefusedPasswordEndsTheCallButATlsFailureDoesNot) {
-  below_.errors = {{Kind::kDenied, "cannot connect"},
-                   {Kind::kDenied, "SASL authentication with PLAIN failed"}};
+  below_.errors = {{Kind::kTls, "cannot connect"}, {Kind::kSasl, "SASL authentication with PLAIN failed"}};
   EXPECT_FALSE(send());
   EXPECT_EQ(wire_.findings().tls_failure, "cannot connect");
   EXPECT_FALSE(wire_.findings().sasl_failure);
