@@ -18,7 +18,7 @@ INTRODUCTION = """\
 
 Every command has `--help`. Most commands that take `--bootstrap-server` also work with Apache Kafka. Those for Moldau's own features do not,
 such as `storage scrub`, `metadata backup` and `controller partition`.
-For TLS and SASL, give them [`--command-config`](../operate/tls.md#commands).
+For TLS and SASL, give them [`--command-config`](../deploy/tls.md#commands).
 [Use the command line](../operate/command-line.md) explains units, aliases, contexts, completion and `consume`.
 
 | exit code | meaning |

@@ -172,14 +172,14 @@ HOW = {"read-only": "no", "per-broker": "per broker", "cluster-wide": "yes"}
 # The keys that Apache Kafka lacks, as patterns for each subject. A key belongs to the first subject that matches it.
 OWN_KEYS = {
     "[healing](../operate/healing.md)": ["auto.heal.*"],
-    "[quorum acknowledgements](../operate/quorum-acks.md)": ["quorum.*"],
-    "[topic creation while brokers are missing](../operate/under-replicated-topics.md)": ["enable.under.replicated.topic.creation"],
-    "[failures and recovery](../operate/recover.md)": ["broker.*.detection.enable", "log.cleanup.paused"],
+    "[quorum acknowledgements](../features/quorum-acks.md)": ["quorum.*"],
+    "[topic creation while brokers are missing](../features/under-replicated-topics.md)": ["enable.under.replicated.topic.creation"],
+    "[failures and recovery](../runbooks/lost-quorum.md)": ["broker.*.detection.enable", "log.cleanup.paused"],
     "the choice of leaders": ["leader.demoted.brokers", "unclean.recovery.timeout.ms"],
-    "[damaged files](../operate/damage.md)": ["log.scrub.*", "remote.skipped.offsets"],
-    "[queues](../operate/queues.md)": ["*share.delivery.backoff.*"],
-    "[client telemetry](../operate/telemetry.md)": ["telemetry.enable", "telemetry.max.series"],
-    "[schemas](../operate/schemas.md)": ["moldau.schema.*", "moldau.console.proto.dir"],
+    "[damaged files](../runbooks/damaged-log.md)": ["log.scrub.*", "remote.skipped.offsets"],
+    "[queues](../features/queues.md)": ["*share.delivery.backoff.*"],
+    "[client telemetry](../features/telemetry.md)": ["telemetry.enable", "telemetry.max.series"],
+    "[schemas](../features/schemas.md)": ["moldau.schema.*", "moldau.console.proto.dir"],
     "[the console](../operate/console.md)": ["moldau.console.*"],
     "the node": ["moldau.*"],
 }
@@ -187,7 +187,7 @@ OWN_KEYS = {
 INTRODUCTION = """\
 # Configuration keys
 
-`./dev check --fix` generates this page from `schema/config`. [Configure a node](../operate/configure.md) explains where
+`./dev check --fix` generates this page from `schema/config`. [Configure a node](../deploy/configure.md) explains where
 values come from and how to change them. DescribeConfigs returns the same descriptions when a client requests documentation.
 
 Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds these keys:
@@ -196,7 +196,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | --- | --- |
 {own_keys}
 
-The tables below describe them. Besides, `moldau.admin.security.protocol=SSL` serves the admin port [over TLS](../operate/tls.md#the-admin-port)
+The tables below describe them. Besides, `moldau.admin.security.protocol=SSL` serves the admin port [over TLS](../deploy/tls.md#the-admin-port)
 (the default is `PLAINTEXT`), and `moldau.admin.ssl.*` overrides the `ssl.*` keys there.
 
 In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione(…)` is the same in any letter case,

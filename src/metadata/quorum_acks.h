@@ -1,4 +1,4 @@
-// quorum.required.acks (KIP-250) and min.insync.replicas as nodes read them from the image. See docs/operate/quorum-acks.md.
+// quorum.required.acks (KIP-250) and min.insync.replicas as nodes read them from the image. See docs/features/quorum-acks.md.
 #pragma once
 #include <cstdint>
 #include <string>

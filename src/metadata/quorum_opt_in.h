@@ -1,4 +1,4 @@
-// quorum.acks.opt.in as nodes read it from the image. See docs/operate/quorum-acks.md.
+// quorum.acks.opt.in as nodes read it from the image. See docs/features/quorum-acks.md.
 #pragma once
 #include <string>
 #include <string_view>

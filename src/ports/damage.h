@@ -1,4 +1,4 @@
-// What the owners of logs offer to the scrubber and to the operator's requests about damage (docs/operate/damage.md).
+// What the owners of logs offer to the scrubber and to the operator's requests about damage (docs/runbooks/damaged-log.md).
 // Every call is made on the control lane, and every callback runs there.
 #pragma once
 #include <cstdint>

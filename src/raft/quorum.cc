@@ -46,7 +46,7 @@ Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& 
                     "controller.quorum.voters: they were {0}, and are now {1}. A static quorum cannot "
                     "change its voters. First stop every controller that runs with the new list, "
                     "because those can elect a second leader. Then set the former voters on all nodes "
-                    "(docs/operate/controllers.md)",
+                    "(docs/concepts/quorum.md)",
                     join_node_ids(stored->voters), join_node_ids(voters)));
   Quorum q(std::move(start));
   q.log_end_ = log_end;

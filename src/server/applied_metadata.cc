@@ -27,7 +27,7 @@ Status check_applied_metadata(const NodeOptions& options, const Storage& storage
       return invalid_config(fmt::format(
           "the metadata log in {} ends at offset {}, but {} has seen it at offset {}, and no other voter has "
           "a copy. Mount the current disk. If that is lost, run moldau quorum recover, which keeps the newer "
-          "topics (docs/operate/recover.md)",
+          "topics (docs/runbooks/lost-quorum.md)",
           options.metadata_log_dir, end.value, directory->root(), applied));
   }
   return {};

@@ -211,7 +211,7 @@ std::string ClusterIdDiscovery::probe_findings() const {
     text +=
         ". The cluster exists, so do not format its voters. If most of them have permanently lost their "
         "metadata logs, "
-        "see moldau quorum recover in docs/operate/recover.md";
+        "see moldau quorum recover in docs/runbooks/lost-quorum.md";
   return text;
 }
 
@@ -272,7 +272,7 @@ std::string ClusterIdDiscovery::waits_for() const {
            "this voter was never formatted, and votes only after every other voter has responded; no "
            "response from " +
            names_of(fresh->missing(), parts_.options) +
-           ". Start the missing voters. If one cannot be started, see docs/operate/recover.md";
+           ". Start the missing voters. If one cannot be started, see docs/runbooks/lost-quorum.md";
   if (!has_leader()) return waits + without_leader();
   const auto committed = raft.high_watermark();
   return waits + "node " + std::to_string(raft.leader().leader.value) + " is the leader, and " +

@@ -172,7 +172,7 @@ Status check_only_copy(io::FileSystem& files, const NodeOptions& options, const 
   if (stored.has_records) return {};
   return invalid_config(raft_directory(options.metadata_log_dir) +
                         " is missing or empty, and no other voter has a copy. Restore it with moldau quorum "
-                        "recover or moldau metadata restore (docs/operate/recover.md). To start an empty "
+                        "recover or moldau metadata restore (docs/runbooks/lost-quorum.md). To start an empty "
                         "cluster instead, move the partition directories out of log.dirs");
 }
 

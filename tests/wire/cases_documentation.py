@@ -18,7 +18,7 @@ def the_page_about_compatibility_has_the_advertised_versions(context):
     names = dict(sorted((api.key, api.name) for api in Apis.all()))
     text = "| key | API | broker | controller |\n| ---: | --- | --- | --- |\n"
     text += "".join(f"| {key} | {names[key]} | {broker.get(key, '')} | {controller.get(key, '')} |\n" for key in sorted(broker | controller))
-    text += "\nThe two telemetry APIs are advertised only with [`telemetry.enable=true`](../operate/telemetry.md).\n"
+    text += "\nThe two telemetry APIs are advertised only with [`telemetry.enable=true`](../features/telemetry.md).\n"
     text += "\nNot advertised: " + ", ".join(name for key, name in names.items() if key not in broker | controller) + ".\n"
     wanted = PAGE.read_text().partition(MARK)[0] + MARK + text
     if os.environ.get("MOLDAU_REWRITE"):

@@ -13,7 +13,7 @@ MAX_BYTES = 1000
 PROPERTIES = {"telemetry.max.bytes": str(MAX_BYTES)}
 GET, PUSH = "GetTelemetrySubscriptions", "PushTelemetry"
 POINT = gauge(b"a.b", 1.5, topic=b"orders")
-# Moldau unpacks eight times as much as Kafka (docs/operate/telemetry.md).
+# Moldau unpacks eight times as much as Kafka (docs/features/telemetry.md).
 LARGEST, TOO_LARGE, TOO_LARGE_UNPACKED = (field(15, b"x" * (size - 3)) for size in (MAX_BYTES, MAX_BYTES + 1, 8 * MAX_BYTES + 1))
 SUBSCRIPTIONS = {
     "part-of-the-id": {"metrics": "*", "interval.ms": "100", "match": "client_id=ra"},

@@ -1,4 +1,4 @@
-// How many copies a producer asks for beyond acks=all (docs/operate/quorum-acks.md): acks=N, or quorum.required.acks=N in its
+// How many copies a producer asks for beyond acks=all (docs/features/quorum-acks.md): acks=N, or quorum.required.acks=N in its
 // client id, for clients that can't send such acks.
 #pragma once
 #include <cstdint>

@@ -1,4 +1,4 @@
-// moldau mirror: copies topics from another cluster, with their offsets (docs/operate/mirror.md).
+// moldau mirror: copies topics from another cluster, with their offsets (docs/deploy/mirror.md).
 #pragma once
 #include "cli/client_command.h"
 

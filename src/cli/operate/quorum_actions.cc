@@ -59,7 +59,7 @@ Result<QuorumSurvey> survey_for_change(Cluster& cluster) {
     if (retry.again(ErrorCode::kNotController, "an active controller")) continue;
     survey.error().message +=
         ". Only an active controller can change the voters, so this command cannot repair a lost majority; "
-        "see docs/operate/recover.md for moldau quorum recover";
+        "see docs/runbooks/lost-quorum.md for moldau quorum recover";
     return survey;
   }
 }

@@ -120,7 +120,7 @@ Status skip_in_store(Cluster& cluster, const SkipPlan& plan, const std::string& 
 Status skip_damage(Session& session, const SkipArguments& arguments) {
   if (arguments.topic == kClusterMetadataTopic)
     return fail(ErrorCode::kInvalidRequest,
-                "records of the metadata log cannot be skipped; see docs/operate/damage.md");
+                "records of the metadata log cannot be skipped; see docs/runbooks/damaged-log.md");
   TRY_ASSIGN(const auto topics, named_topics(session.cluster, std::span(&arguments.topic, 1)));
   if (!topics.empty() && topics.front().error != ErrorCode::kNone)
     return std::unexpected(no_topic(topics.front()));

@@ -1,4 +1,4 @@
-// SkippedOffsets: the topic key that lets reads pass damaged records in tiered storage (docs/operate/damage.md).
+// SkippedOffsets: the topic key that lets reads pass damaged records in tiered storage (docs/runbooks/damaged-log.md).
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-// Where and when quorum.acks.opt.in may be set (docs/operate/quorum-acks.md).
+// Where and when quorum.acks.opt.in may be set (docs/features/quorum-acks.md).
 #pragma once
 #include "controller/configs/topic_configs.h"
 #include "controller/state/controller_view.h"

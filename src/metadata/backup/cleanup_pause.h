@@ -1,4 +1,4 @@
-// The pause of retention and compaction that follows a recovery of the metadata. See docs/operate/recover.md.
+// The pause of retention and compaction that follows a recovery of the metadata. See docs/runbooks/lost-quorum.md.
 #pragma once
 #include <string_view>
 

@@ -121,7 +121,7 @@ void ClusterCheck::on_leader_voters(BrokerId leader, const std::vector<ReplicaKe
                    "controller.quorum.voters has {2}. A static quorum cannot change its voters. Leave "
                    "the leader's list as it is, and set the same list here; a node that is not in it "
                    "can only be a broker. To add a controller, make the quorum dynamic first "
-                   "(docs/operate/controllers.md)",
+                   "(docs/concepts/quorum.md)",
                    leader.value, join_node_ids(ids), join_node_ids(core_.quorum.voters().ids()))});
 }
 

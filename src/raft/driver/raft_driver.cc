@@ -82,7 +82,7 @@ void RaftDriver::start(std::function<void(const Error&)> on_fault) {
                   "doesn't vote until it has caught up with a leader, or has heard from every "
                   "voter of controller.quorum.voters. "
                   "If the cluster is not new and no leader can be elected, start the other voters. If most "
-                  "of them have lost their logs, see docs/operate/recover.md");
+                  "of them have lost their logs, see docs/runbooks/lost-quorum.md");
   core_.enter([] {});
   // A killed process has left in the page cache what a power loss would take. A new log has only its directory, which
   // FlushedEnd::open has synced.

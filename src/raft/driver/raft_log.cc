@@ -209,7 +209,7 @@ void RaftLog::refuse_leader(const std::string& evidence) {
                    "controller and its disk still exists, start it with that disk. Otherwise move "
                    "__cluster_metadata-0 away on that controller and on every node that follows it, and run "
                    "moldau quorum recover with this node's copy "
-                   "(docs/operate/recover.md). Only if the leader's metadata is the right one, move {5} out "
+                   "(docs/runbooks/lost-quorum.md). Only if the leader's metadata is the right one, move {5} out "
                    "of its log directory and start this node again",
                    leader.leader.value, leader.epoch.value, committed_end_.end.offset.value,
                    committed_end_.end.epoch.value, evidence, directory_)});

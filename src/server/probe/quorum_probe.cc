@@ -53,7 +53,7 @@ Status check_no_other_quorum(const std::vector<ProbedController>& controllers, L
                   "would create a second cluster with the same id. "
                   "To join that quorum, move __cluster_metadata-0 out of metadata.log.dir, and start again. "
                   "If the quorum has lost its majority, "
-                  "see moldau quorum recover in docs/operate/recover.md",
+                  "see moldau quorum recover in docs/runbooks/lost-quorum.md",
                   describe_responses(controllers)));
 }
 
@@ -68,7 +68,7 @@ Status check_no_later_leader(const std::vector<ProbedController>& controllers, c
       "by its disk, this node is the only voter in epoch {}, but {}. The disk is an earlier copy. Mount the "
       "current one. Or, if the quorum has other voters, move __cluster_metadata-0 out of metadata.log.dir, "
       "and start again. "
-      "Otherwise see moldau quorum recover in docs/operate/recover.md",
+      "Otherwise see moldau quorum recover in docs/runbooks/lost-quorum.md",
       known.epoch.value, describe_responses(controllers)));
 }
 

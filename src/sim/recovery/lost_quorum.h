@@ -1,4 +1,4 @@
-// The quorum is lost, and an operator follows docs/operate/recover.md: `moldau quorum recover`, or `moldau metadata restore`.
+// The quorum is lost, and an operator follows docs/runbooks/lost-quorum.md: `moldau quorum recover`, or `moldau metadata restore`.
 #pragma once
 #include "sim/cluster/cluster_world.h"
 

@@ -1,4 +1,4 @@
-"""docs/operate/configure.md: a key that a dynamic value overrides, or that only the other role reads, is reported."""
+"""docs/deploy/configure.md: a key that a dynamic value overrides, or that only the other role reads, is reported."""
 import json
 import re
 

@@ -1,4 +1,4 @@
-"""docs/operate/controllers.md: a static quorum does not grow by a longer controller.quorum.voters."""
+"""docs/concepts/quorum.md: a static quorum does not grow by a longer controller.quorum.voters."""
 from harness.cases import case
 from harness.cluster import Cluster, quorum_leader
 from harness.topics import create_on, topic_metadata

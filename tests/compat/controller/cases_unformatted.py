@@ -153,7 +153,7 @@ def s41_a_majority_begins_anew_as_they_are_told(context):
     for node in left:
         node.launch()
     for node in left:
-        node.process.wait_for_line("If one cannot be started, see docs/operate/recover.md", 30)
+        node.process.wait_for_line("If one cannot be started, see docs/runbooks/lost-quorum.md", 30)
         node.stop()
     for node in left:
         run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", node.folder / "server.properties"], check=True)

@@ -1,4 +1,4 @@
-"""Nodes on small disks that producers or another process fill. They follow docs/operate/disk-space.md, and need root."""
+"""Nodes on small disks that producers or another process fill. They follow docs/runbooks/full-disk.md, and need root."""
 import json
 import os
 import time

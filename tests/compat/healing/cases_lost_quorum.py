@@ -1,4 +1,4 @@
-"""docs/operate/recover.md: a lost quorum, the metadata backup, and controllers that lost their metadata logs."""
+"""docs/runbooks/lost-quorum.md: a lost quorum, the metadata backup, and controllers that lost their metadata logs."""
 import json
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""The procedures of docs/operate/damage.md."""
+"""The procedures of docs/runbooks/damaged-log.md."""
 import shutil
 
 from harness.cases import case

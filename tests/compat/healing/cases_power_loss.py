@@ -1,4 +1,4 @@
-"""Synced replicas stay eligible after a power loss (docs/operate/durability.md). The simulator covers the loss of unsynced bytes."""
+"""Synced replicas stay eligible after a power loss (docs/concepts/durability.md). The simulator covers the loss of unsynced bytes."""
 import shutil
 
 from compat.healing.power_loss import SYNCED, lose_power, wait_until_listed

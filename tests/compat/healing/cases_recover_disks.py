@@ -1,4 +1,4 @@
-"""docs/operate/recover.md: replaced disks, a damaged checkpoint, and the copy of a whole cluster."""
+"""docs/runbooks/lost-quorum.md: replaced disks, a damaged checkpoint, and the copy of a whole cluster."""
 import shutil
 
 from harness import rdkafka

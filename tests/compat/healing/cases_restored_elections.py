@@ -1,4 +1,4 @@
-"""docs/operate/recover.md: after a restore of the metadata, each partition waits for all its replicas."""
+"""docs/runbooks/lost-quorum.md: after a restore of the metadata, each partition waits for all its replicas."""
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.cluster import Cluster, kill_together

@@ -1,4 +1,4 @@
-"""The scrubber, and the procedures of docs/operate/damage.md."""
+"""The scrubber, and the procedures of docs/runbooks/damaged-log.md."""
 import json
 import os
 import re

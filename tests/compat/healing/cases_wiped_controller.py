@@ -1,4 +1,4 @@
-"""docs/operate/recover.md: the only controller leads with an empty disk, and its broker keeps the committed metadata."""
+"""docs/runbooks/lost-quorum.md: the only controller leads with an empty disk, and its broker keeps the committed metadata."""
 import shutil
 
 from harness.broker import MOLDAU

@@ -1,4 +1,4 @@
-"""The procedure of docs/operate/migrate.md, there and back, under transactions and every kind of group. (--all)"""
+"""The procedure of docs/deploy/migrate.md, there and back, under transactions and every kind of group. (--all)"""
 from compat.migration.applications import GROUPS, PARTITIONS, TOPIC, Applications, check_nothing_is_lost
 from compat.migration.migrate_check import wait_for_blockers
 from harness import rdkafka

@@ -1,4 +1,4 @@
-"""docs/operate/mirror.md: mirrors after a restore of the metadata."""
+"""docs/deploy/mirror.md: mirrors after a restore of the metadata."""
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 

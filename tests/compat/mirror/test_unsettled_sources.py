@@ -1,4 +1,4 @@
-"""docs/operate/mirror.md: the source has records or offsets that are not committed yet."""
+"""docs/deploy/mirror.md: the source has records or offsets that are not committed yet."""
 from compat.mirror.mirroring import Mirror, commit, committed, node, now_ms, write
 from harness import bodies
 from harness.batches import batch

@@ -55,8 +55,8 @@ class Hosts(Cluster):
 
 
 def first_example(name, number):
-    """The first file of docs/start/first-cluster.md, with the node id and the advertised host of this machine."""
-    (text,) = manual.blocks("docs/start/first-cluster.md", "properties")
+    """The first file of docs/deploy/first-cluster.md, with the node id and the advertised host of this machine."""
+    (text,) = manual.blocks("docs/deploy/first-cluster.md", "properties")
     return text.replace("node.id=1", f"node.id={number}").replace("PLAINTEXT://a:", f"PLAINTEXT://{name}:")
 
 
@@ -66,7 +66,7 @@ def the_first_example_of_the_manual_runs_on_three_hosts(context):
     for name, number in hosts.numbers.items():
         hosts.launch(name, first_example(name, number))
     hosts.wait_ready()
-    manual.follow("docs/start/first-cluster.md", hosts.named["a"].wrapper, context.folder)
+    manual.follow("docs/deploy/first-cluster.md", hosts.named["a"].wrapper, context.folder)
     hosts.assert_replicates()
     voters = {1: ("a", 9093), 2: ("b", 9093), 3: ("c", 9093)}
     wait_until(lambda: hosts.endpoints("b", 9093, 2) == voters, 30, lambda: hosts.endpoints("b", 9093, 2))

@@ -1,4 +1,4 @@
-"""Quorum acknowledgements (docs/operate/quorum-acks.md) on real nodes."""
+"""Quorum acknowledgements (docs/features/quorum-acks.md) on real nodes."""
 import contextlib
 import itertools
 import re

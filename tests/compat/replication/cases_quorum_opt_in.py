@@ -1,4 +1,4 @@
-"""quorum.acks.opt.in (docs/operate/quorum-acks.md) on real nodes."""
+"""quorum.acks.opt.in (docs/features/quorum-acks.md) on real nodes."""
 from concurrent.futures import ThreadPoolExecutor
 
 from compat.replication.quorum_acks import TIMED_OUT, produce, quorum_topic, start

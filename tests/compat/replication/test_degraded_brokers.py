@@ -1,4 +1,4 @@
-"""Brokers that send heartbeats but cannot work (docs/operate/recover.md#degraded-brokers)."""
+"""Brokers that send heartbeats but cannot work (docs/runbooks/lost-quorum.md#degraded-brokers)."""
 import contextlib
 
 import pytest

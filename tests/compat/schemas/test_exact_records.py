@@ -1,4 +1,4 @@
-"""Records are shown and written as they are, in bounded memory (docs/operate/schemas.md)."""
+"""Records are shown and written as they are, in bounded memory (docs/features/schemas.md)."""
 import concurrent.futures
 import json
 import pathlib

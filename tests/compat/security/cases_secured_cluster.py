@@ -1,4 +1,4 @@
-"""Whole secured setups: the steps of docs/operate/security.md, and other people's clients with TLS and SCRAM."""
+"""Whole secured setups: the steps of docs/deploy/security.md, and other people's clients with TLS and SCRAM."""
 import json
 import os
 import re
@@ -30,7 +30,7 @@ class Manual:
         self.nodes = dict(zip("abc", cluster.brokers.values(), strict=True))
         self.ports = {host: {"9092": node.port, "9093": node.controller_port, **{port: free_port() for port in ("9094", "9095", "9096")}}
                       for host, node in self.nodes.items()}
-        page = (ROOT / "docs/operate/security.md").read_text().replace("DNS:$host", "IP:127.0.0.1").replace("/etc/moldau", str(self.folder))
+        page = (ROOT / "docs/deploy/security.md").read_text().replace("DNS:$host", "IP:127.0.0.1").replace("/etc/moldau", str(self.folder))
         self.blocks = re.findall(r"```\w+\n(.*?)```", page, re.S)
 
     def on_loopback(self, text, own="a"):

@@ -1,4 +1,4 @@
-"""Dead letters (docs/operate/queues.md#dead-letters)."""
+"""Dead letters (docs/features/queues.md#dead-letters)."""
 import random
 
 from compat.share.queues import Queue

@@ -1,4 +1,4 @@
-"""Delivery in share groups, with raw requests, and the example of docs/operate/queues.md."""
+"""Delivery in share groups, with raw requests, and the example of docs/features/queues.md."""
 import collections
 import pathlib
 import re
@@ -204,7 +204,7 @@ def share_group_on_a_quorum_topic_ignores_a_stalled_follower(context):
 @case()
 def example_of_the_queues_page_works(context):
     node = Cluster(context, ["moldau"], controller=None).start().brokers[1]
-    page = (pathlib.Path(__file__).parents[3] / "docs/operate/queues.md").read_text().replace("localhost:9092", node.bootstrap)
+    page = (pathlib.Path(__file__).parents[3] / "docs/features/queues.md").read_text().replace("localhost:9092", node.bootstrap)
     packages = str(pathlib.Path(rdkafka.library().__file__).parents[1])
 
     def follow(language, code):

@@ -1,4 +1,4 @@
-"""A queue drops no good job, and its costs grow with the job (docs/operate/queues.md)."""
+"""A queue drops no good job, and its costs grow with the job (docs/features/queues.md)."""
 import itertools
 import random
 

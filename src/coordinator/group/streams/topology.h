@@ -11,7 +11,7 @@
 
 namespace moldau::streams {
 
-// See docs/operate/streams.md.
+// See docs/features/streams.md.
 inline constexpr size_t kMaxTopologyBytes = 1 << 20;
 inline constexpr size_t kMaxSubtopologies = 2'000;
 inline constexpr size_t kMaxSubtopologyIdBytes = 100;

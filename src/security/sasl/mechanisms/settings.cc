@@ -167,7 +167,7 @@ class Scope {
     if (name.empty() || std::ranges::any_of(kStandardClasses, is_it)) return {};
     return invalid_config(
         fmt::format("{}={} is not supported: Moldau cannot load Java classes. Remove the key, or set one of "
-                    "the classes in docs/operate/sasl.md.",
+                    "the classes in docs/deploy/sasl.md.",
                     key, escape_controls(name)));
   }
 
