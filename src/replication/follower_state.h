@@ -22,9 +22,11 @@ struct FollowerState {
   bool verified =
       false;  // it has fetched in this leader epoch without divergence: its log is a prefix of the leader's
   bool fetched_since_isr_change = false;
-  Instant last_progress = kNever;  // its log end rose
-  Instant left_out_at = kNever;    // the controller has removed it from the ISR, or refused to add it
-  int64_t refusals = 0;            // since the ISR last changed
+  Instant last_progress = kNever;  // it appended records
+  // The last sign that it cannot keep up: the controller removed it from the ISR or refused to add it, or it fetched
+  // the same records a second time.
+  Instant unfit_at = kNever;
+  int64_t refusals = 0;  // since the ISR last changed
 
   bool has_fetched_after(Instant since) const { return std::max(last_fetch, last_caught_up) > since; }
 
@@ -46,7 +48,8 @@ struct FollowerState {
       last_caught_up = std::max(last_caught_up, now);
     else if (offset >= leader_end_at_fetch)
       last_caught_up = std::max(last_caught_up, last_fetch);
-    if (offset > log_end) last_progress = now;
+    if (offset > std::max(log_end, start)) last_progress = now;  // an empty log has only moved to a new start
+    if (offset == log_end && offset < leader_end_at_fetch) unfit_at = now;
     log_end = offset;
     log_start = start;
     leader_end_at_fetch = std::max(leader_end_at_fetch, leader_end);

@@ -8,8 +8,8 @@
 namespace moldau {
 namespace {
 
-// How long the high watermark waits for a follower that the controller leaves out, and how often that one is proposed.
-constexpr Duration kLeftOutPatience = std::chrono::seconds(1);
+// How long the high watermark waits for the next append of an unfit follower outside the ISR, and how often a refused one is proposed.
+constexpr Duration kUnfitPatience = std::chrono::seconds(1);
 constexpr int64_t kPromptProposals = 3;
 
 }  // namespace
@@ -51,7 +51,7 @@ bool Leader::change(Term term, Instant now) {
   // With an epoch between that this broker hasn't seen, another one may have led: followers may have cut what they had.
   if (term.epoch.value > term_.epoch.value + 1) followers_.clear();
   for (FollowerState& follower : followers_)
-    if (in_isr(follower.id) && !lists(term.isr, follower.id)) follower.left_out_at = now;
+    if (in_isr(follower.id) && !lists(term.isr, follower.id)) follower.unfit_at = now;
   term_ = std::move(term);
   pending_.reset();
   set_replicas();
@@ -166,8 +166,7 @@ bool Leader::counts(const FollowerState& follower, Instant now) const {
   if (is_planted(PlantedBug::kMaximalIsrForgetsLeavers) && pending_ && !pending_->joins)
     return std::ranges::find(pending_->change.isr, follower.id, &IsrMember::id) != pending_->change.isr.end();
   if (in_isr(follower.id) || (pending_ && pending_->joins == follower.id)) return true;
-  if (follower.left_out_at > now - rules_.max_lag && follower.last_progress < now - kLeftOutPatience)
-    return false;
+  if (follower.unfit_at > now - rules_.max_lag && follower.last_progress < now - kUnfitPatience) return false;
   return follower.is_caught_up(log_end_, now, rules_.max_lag) && may_join(follower);
 }
 
@@ -234,7 +233,7 @@ Leader::FetchEffect Leader::on_fetch(const Fetch& fetch, Offset leader_end, Inst
   const bool joins = !pending_ && !in_isr(follower->id) && follower->log_end >= high_watermark_ &&
                      (follower->log_end >= epoch_start_ || is_planted(PlantedBug::kJoinBeforeEpochStart)) &&
                      may_join(*follower) && joins_by_plain_proposal(now);  // H3
-  if (joins && (follower->refusals < kPromptProposals || follower->left_out_at <= now - kLeftOutPatience)) {
+  if (joins && (follower->refusals < kPromptProposals || follower->unfit_at <= now - kUnfitPatience)) {
     std::vector<BrokerId> isr = term_.isr;
     isr.push_back(follower->id);
     effect.change = propose(std::move(isr), follower->id);
@@ -301,7 +300,7 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
     case ErrorCode::kOperationNotAttempted:
       if (pending_->joins && answer.error == ErrorCode::kIneligibleReplica) {
         FollowerState& refused = *find(*pending_->joins);
-        refused.left_out_at = now;
+        refused.unfit_at = now;
         ++refused.refusals;
       }
       pending_.reset();
@@ -388,10 +387,10 @@ std::optional<IsrChange> Leader::review(Instant now) {
 std::optional<Instant> Leader::next_review(Instant now) const {
   std::optional<Instant> next = uses_quorum() && !pending_ ? proposer_.next_attempt(now) : std::nullopt;
   if (!wants_no_slack(now)) return next;
-  // A follower that is left out ceases to count with time alone, and no other fetch may come.
+  // An unfit follower ceases to count with time alone, and no other fetch may come.
   for (const FollowerState& follower : followers_) {
-    if (in_isr(follower.id) || follower.left_out_at <= now - rules_.max_lag) continue;
-    const Instant end = follower.last_progress + kLeftOutPatience + Duration(1);
+    if (in_isr(follower.id) || follower.unfit_at <= now - rules_.max_lag) continue;
+    const Instant end = follower.last_progress + kUnfitPatience + Duration(1);
     if (end > now) next = std::min(end, next.value_or(end));
   }
   return next;

@@ -138,6 +138,21 @@ TEST(Leader, AQuorumLeaderThatWantsNoSlackStopsWaitingForAFollowerThatIsLeftOut)
   EXPECT_TRUE(it.on_append(Offset(20), it.next_review(kNow).value_or(kNow)));
 }
 
+// Its disk is full, and DeleteRecords has moved its empty log to the leader's new start.
+TEST(Leader, DoesNotWaitForAFollowerWhoseOffsetMovedWithoutAnAppend) {
+  const Brokers brokers;
+  Leader it(b1, brokers, {}, {LeaderEpoch(3), PartitionEpoch(1), {b1, b2}, {b1}}, Offset(20), Offset(20),
+            kNow);
+  const Instant later = kNow + std::chrono::seconds(5);
+  for (const Instant at : {kNow, later})
+    it.on_fetch({b2, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(20), at);
+  ASSERT_TRUE(it.on_append(Offset(30), later));
+  it.on_fetch({b2, BrokerEpoch(7), Offset(20), Offset(20)}, Offset(30), later);
+  EXPECT_TRUE(it.on_append(Offset(40), later));
+  it.on_fetch({b2, BrokerEpoch(7), Offset(30), Offset(20)}, Offset(40), later);
+  EXPECT_FALSE(it.on_append(Offset(50), later)) << "it appends again, and is about to catch up";
+}
+
 // Cancelling a reassignment raises the leader epoch, but changes neither leader nor members.
 TEST(Leader, AStalledMemberIsLeftOutAfterANewEpochWithTheSameMembers) {
   const Brokers brokers;
