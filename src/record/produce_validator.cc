@@ -113,19 +113,23 @@ class RecordJudge {
   int32_t max_index() const { return max_index_; }
 
  private:
-  // Distances wrap around like Java's. -1 means that the producer gave no time, which is fine.
+  // Distances wrap around like Java's.
+  bool is_near(WallMs now_ms, WallMs timestamp) const {
+    const auto age = static_cast<int64_t>(static_cast<uint64_t>(now_ms) - static_cast<uint64_t>(timestamp));
+    const auto lead = static_cast<int64_t>(uint64_t{0} - static_cast<uint64_t>(age));
+    return age <= rules_.timestamp_before_max_ms && lead <= rules_.timestamp_after_max_ms;
+  }
+  // -1 means that the producer gave no time, which is fine.
   void check_timestamp(const RecordSummary& r) {
     if (checks_range_ && r.timestamp != -1) {
-      const auto age =
-          static_cast<int64_t>(static_cast<uint64_t>(rules_.now_ms) - static_cast<uint64_t>(r.timestamp));
-      const auto lead = static_cast<int64_t>(uint64_t{0} - static_cast<uint64_t>(age));
-      if (age > rules_.timestamp_before_max_ms || lead > rules_.timestamp_after_max_ms) [[unlikely]]
+      if (!is_near(rules_.now_ms, r.timestamp)) [[unlikely]]
         out_of_range(r);
     } else if (claims_append_time_) {
       add_error(true, "a producer can't set the timestamp type LogAppendTime");
     }
   }
   void out_of_range(const RecordSummary& r) {
+    if (rules_.own_ms && is_near(*rules_.own_ms, r.timestamp)) return;
     add_error(
         true,
         "timestamp " + std::to_string(r.timestamp) + " is more than message.timestamp.before.max.ms=" +

@@ -66,6 +66,9 @@ struct ProduceRules {  // of the topic, the request and the moment
   std::optional<int> compression_level{};  // of that codec; none: its preset
   RecordLimits limits{};
   WallMs now_ms = 0;
+  // The broker's own clock; `now_ms` may be that of the other nodes. A timestamp need only fit one of them: after a
+  // suspend, all clocks have jumped, and the broker still knows the others' times from before.
+  std::optional<WallMs> own_ms{};
 };
 
 struct ValidBatch {

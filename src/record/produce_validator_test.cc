@@ -180,6 +180,8 @@ TEST(ProduceValidator, Timestamps) {
       {"an hour and a bit ahead", second(kHour + 1), ErrorCode::kInvalidTimestamp, kWithinAnHour, {1}},
       {"an hour ahead", second(kHour), ErrorCode::kNone, kWithinAnHour},
       {"ahead, by default", second(kHour + 1), ErrorCode::kInvalidTimestamp, kPlain, {1}},
+      {"ahead, but not of the broker's own clock", second(8 * kHour), ErrorCode::kNone,
+       rules([](auto& r) { r.own_ms = kNow + (8 * kHour); })},
       {"a century old, by default", second(-100 * 365 * 24 * kHour)},
       {"none", encode(RawBatch{.base_timestamp = -1}), ErrorCode::kNone, kWithinAnHour},
       {"-2", encode(RawBatch{.base_timestamp = -2})},

@@ -165,7 +165,9 @@ std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const Appen
 ProduceRules PartitionAppender::rules_for(const AppendCall& call) const {
   ProduceRules rules = owner_.options().rules;
   rules.request_version = call.produce_version;
-  rules.now_ms = host_.stamp_ms();
+  const io::Clock& clock = host_.lane.clock();
+  rules.own_ms = clock.wall_ms();
+  rules.now_ms = host_.compared_clock.stamp_ms(clock.now(), *rules.own_ms);
   return rules;
 }
 

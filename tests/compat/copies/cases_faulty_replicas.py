@@ -1,4 +1,5 @@
 """One replica's files, clock or process are faulty. The other replicas keep the acknowledged records, and consumers get them."""
+import contextlib
 import os
 import signal
 import time
@@ -7,12 +8,12 @@ from compat.copies.nodes import SMALL_FETCHES, TWO_IN_SYNC, end_throttle, filled
 from compat.copies.records import PATIENCE_S, expect_kept, expect_served, served, write, write_many
 from compat.healing.power_loss import SYNCED, lose_power, wait_until_listed
 from compat.healing.small_logs import flip_bit
-from harness.batches import read_batches
+from harness.batches import batch, read_batches
 from harness.bodies import fetch
 from harness.cases import case
 from harness.commands import moldau
 from harness.shifted_clock import ShiftedClock
-from harness.topics import create, move_leaders
+from harness.topics import append, create, move_leaders
 from harness.waiting import wait_until
 
 DAY_S = 24 * 3600
@@ -110,6 +111,18 @@ def a_leader_whose_clock_is_behind_stamps_records_with_the_time_of_the_others(co
         before_ms = time.time() * 1000
         write(cluster.brokers[2], "orders", b"stamped")
     assert abs(read_batches(cluster.brokers[2].log_bytes("orders"))[0]["max_time"] - before_ms) < 60_000
+
+
+@case()
+def records_are_accepted_when_all_clocks_jump_together(context):
+    cluster = new_cluster(context, 3)
+    clocks = [ShiftedClock(node, DAY_S) for node in cluster.nodes.values()]
+    filled_topic(cluster.start(), "orders", [1, 2, 3])
+    with contextlib.ExitStack() as jump:
+        for clock in clocks:
+            jump.enter_context(clock.shifted())
+        append(cluster.brokers[1], "orders", batch([b"after a suspend"], int((time.time() + DAY_S) * 1000)))
+    assert served(cluster, "orders", 50)[-1].value == b"after a suspend"
 
 
 @case()
