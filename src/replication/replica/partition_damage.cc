@@ -72,6 +72,7 @@ void PartitionDamage::list_ranges(Change cause) {
     }
     ranges_.push_back(std::move(range));
   }
+  find_lost_head();
   if (unchanged == before.size() && unchanged == ranges_.size()) return;
   for (const ports::Damage& range : before)
     if (!overlapping_damage(ranges_, range.first, range.last)) report_gone(range, cause);
@@ -95,6 +96,7 @@ void PartitionDamage::report_gone(const ports::Damage& range, Change cause) {
 }
 
 void PartitionDamage::set_misses(std::span<const Miss> misses) {
+  std::vector<const ports::Damage*> changed;
   for (ports::Damage& range : ranges_) {
     auto miss = std::ranges::lower_bound(misses, range.first, {}, &Miss::offset);
     const bool tried = miss != misses.end() && miss->offset == range.first;
@@ -106,8 +108,23 @@ void PartitionDamage::set_misses(std::span<const Miss> misses) {
     if (state == range.state && std::ranges::equal(brokers, range.waiting_for)) continue;
     range.state = state;
     range.waiting_for.assign(brokers.begin(), brokers.end());
-    report_state(range);
+    changed.push_back(&range);
   }
+  find_lost_head();
+  for (const ports::Damage* range : changed) report_state(*range);
+}
+
+// Operators of Kafka free a disk by deleting the oldest segment files. The ranges stay listed, so that health names them and
+// the files can be put back.
+void PartitionDamage::find_lost_head() {
+  Offset end{0};
+  for (const ports::Damage& range : ranges_) {
+    const DamagedRange* found = log().damage().next_from(range.first);
+    const bool is_gone = found && found->end_byte == 0 && range.state == ports::DamageState::kNoIntactCopy;
+    if (!is_gone || range.first > std::max(end, log().log_start())) break;
+    end = range.last + int64_t{1};
+  }
+  owner_.set_lost_head_end(end);
 }
 
 void PartitionDamage::report_state(const ports::Damage& range) const {
@@ -116,11 +133,11 @@ void PartitionDamage::report_state(const ports::Damage& range) const {
                                             damaged_offsets_text(range), broker.value));
   if (range.state != ports::DamageState::kNoIntactCopy) return;
   host_.logger.error(
-      "repair",
-      fmt::format("{} are damaged, and no replica has an intact copy. Consumers stop there. To give "
-                  "these records up, run: moldau storage skip {} --partition {} --offsets {}-{}",
-                  damaged_offsets_text(range), range.topic, range.partition.value, range.first.value,
-                  range.last.value));
+      "repair", fmt::format("{} are damaged, and no replica has an intact copy. Consumers {}. To give "
+                            "these records up, run: moldau storage skip {} --partition {} --offsets {}-{}",
+                            damaged_offsets_text(range),
+                            range.last < owner_.lost_head_end() ? "continue after them" : "stop there",
+                            range.topic, range.partition.value, range.first.value, range.last.value));
 }
 
 // ---- changing the log

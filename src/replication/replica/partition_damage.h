@@ -38,6 +38,7 @@ class PartitionDamage {
 
   Log& log() const { return owner_.log(); }
   void list_ranges(Change cause);
+  void find_lost_head();
   void report_gone(const ports::Damage& range, Change cause);
   void report_state(const ports::Damage& range) const;
   void rebuild();

@@ -62,6 +62,10 @@ class PartitionLog : public LogOwner {
   void report_broken(const Error& error) const;
   UncommittedBytes& uncommitted() { return uncommitted_; }
 
+  // If the first segment files are gone and no replica has their records, consumers get those from here on.
+  Offset lost_head_end() const { return lost_head_end_; }
+  void set_lost_head_end(Offset end) { lost_head_end_ = end; }
+
   // ---- tiered storage
   ports::EpochStarts epoch_starts() const;
   // The leader epochs do not reach back to the log start offset: their file was lost, or is newer than the checkpoint.
@@ -81,6 +85,7 @@ class PartitionLog : public LogOwner {
   TopicOptions options_;
   UncommittedBytes uncommitted_;
   Offset requested_upload_{-1};
+  Offset lost_head_end_{0};
   bool lacks_disk_space_ = false;
 };
 

@@ -191,7 +191,9 @@ void PartitionReader::read_log(const ports::FetchRequest& request, const ports::
                                const ReadLimits& limits, const std::shared_ptr<ColdRead>& answered,
                                Read& read) {
   ports::FetchOutcome& outcome = read.outcome;
-  const ReadRequest wanted{.offset = part.offset,
+  const bool skips_lost_head =
+      !request.replica && part.offset < owner_.lost_head_end() && part.offset >= log().log_start();
+  const ReadRequest wanted{.offset = skips_lost_head ? owner_.lost_head_end() : part.offset,
                            .max_bytes = std::min<int64_t>(part.max_bytes, limits.max_bytes),
                            .min_one_message = limits.min_one_message,
                            .upper_bound = outcome.readable_end,

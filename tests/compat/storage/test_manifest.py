@@ -112,6 +112,21 @@ def test_first_segments_that_another_program_deleted_on_all_replicas_need_no_ski
     expect_served(cluster, "t", records[first:])
 
 
+@pytest.mark.parametrize("replicas", [1, 3])
+def test_consumers_get_the_rest_if_the_first_segments_were_deleted_by_hand(context, replicas):
+    cluster = new_cluster(context, replicas).start()
+    create(cluster, "t", list(cluster.brokers), configs={"internal.segment.bytes": "800"})
+    records = write_many(cluster.brokers[1], "t")
+    bases = local_bases(cluster.brokers[1], "t")
+    for node in cluster.brokers.values():
+        node.stop()
+        remove_files(node, *(f"{base:020}.*" for base in bases[:2]))
+    for node in cluster.brokers.values():
+        node.start()
+    expect_served(cluster, "t", records[bases[2]:])
+    assert f"at offsets 0-{bases[1] - 1}, and no replica has" in moldau(node, "cluster", "health", check=False).stdout
+
+
 @pytest.mark.parametrize("byte", [65, -1])
 def test_damage_of_the_other_replicas_does_not_count_as_a_deletion(context, byte):
     cluster, _ = cluster_with_segments(context)
