@@ -13,12 +13,13 @@ namespace {
 constexpr Duration kFullExpiry = std::chrono::seconds(15);
 constexpr Duration kRemovedBatchesCheck = std::chrono::seconds(4);  // while a directory is full
 
-// The logs below `root` that another replica is known to have: this one leads it in sync, or fails to append its records.
+// The logs below `root` that another replica is known to have: that replica leads, or is in the ISR of this leader.
 std::vector<std::string> replicated_logs(PartitionLane& lane, const std::string& root) {
   std::vector<std::string> directories;
   lane.for_each([&](const std::shared_ptr<Partition>& partition) {
     if (!partition->has_log() || parent_directory(partition->log().directory()) != root) return;
-    if (partition->leads() ? partition->leader()->isr().size() > 1 : partition->lacks_disk_space())
+    if (partition->leads() ? partition->leader()->isr().size() > 1
+                           : partition->role().known_leader().id != kNoBroker)
       directories.push_back(partition->log().directory());
   });
   return directories;
