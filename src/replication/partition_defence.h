@@ -21,7 +21,6 @@ class PartitionDefence {
   void on_start(const ReplicaVerdict& verdict, Offset log_end) {
     restarted_ = may_yield_ = true;
     complete_ = verdict.completeness == Completeness::kComplete;
-    after_clean_stop_ = verdict.after_clean_stop;
     opened_end_ = log_end;
     if (verdict.committed > log_end) lost_end_ = verdict.committed;
   }
@@ -35,10 +34,6 @@ class PartitionDefence {
   ConflictStanding standing() const { return standing_; }
   // False if the log and its high watermark may be older than what this replica has acknowledged.
   bool is_current(bool claim_accepted) const { return !restarted_ || (complete_ && claim_accepted); }
-  // The same, or an earlier process may have found that and crashed.
-  bool may_be_old_copy(bool claim_accepted) const {
-    return !is_current(claim_accepted) || (restarted_ && !after_clean_stop_);
-  }
   // The start found committed records missing, and the replica has neither regained them nor led since.
   bool lacks_committed(Offset log_end) const { return log_end < lost_end_ && last_led_ == kNoLeaderEpoch; }
 
@@ -73,7 +68,6 @@ class PartitionDefence {
   ConflictStanding standing_ = ConflictStanding::kUnsupported;
   bool restarted_ = false;  // and not in sync since
   bool complete_ = false;
-  bool after_clean_stop_ = false;
   bool may_yield_ = false;
   std::vector<BrokerId> given_up_;
   Offset opened_end_{0}, lost_end_{0}, led_from_{0};

@@ -36,15 +36,6 @@ TEST(Defence, ARefusedClaimMakesALogOldUntilItIsInSync) {
   EXPECT_TRUE(defence.is_current(false));
 }
 
-TEST(Defence, OnlyACleanStopRulesOutAnOldCopy) {
-  for (const bool clean : {false, true}) {
-    PartitionDefence defence;
-    defence.on_start({.completeness = Completeness::kComplete, .after_clean_stop = clean}, Offset(10));
-    EXPECT_EQ(defence.may_be_old_copy(true), !clean);
-    EXPECT_TRUE(defence.may_be_old_copy(false));
-  }
-}
-
 TEST(Defence, AnAccusedLeaderIsInDoubtForOneEpoch) {
   PartitionDefence defence = restarted_leader();
   EXPECT_TRUE(defence.on_diverging(LeaderEpoch(3), Offset(20), {.defends = true}));

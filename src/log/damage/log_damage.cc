@@ -15,7 +15,7 @@ enum DamageRowKind : int64_t {
   kPresumedRow = 5,
   kHiddenEpochsRow = 6,
   kFirstSnapshotRow = 7,
-  kLostEndRow = 8,
+  kLostEndRow = 8,  // the log is unverified; with an offset above 0, it has also lost records
   kReplacementRow = 9
 };
 
@@ -108,6 +108,12 @@ void LogDamage::set_replaces_missing_log(bool replaces) {
   changed();
 }
 
+void LogDamage::set_unverified(bool unverified) {
+  if (is_unverified_ == unverified) return;
+  is_unverified_ = unverified;
+  changed();
+}
+
 void LogDamage::set_dirty_from(Offset offset) {
   if (dirty_from_ == offset) return;
   dirty_from_ = offset;
@@ -150,7 +156,7 @@ std::vector<DamageRow> LogDamage::rows() const {
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
   for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
-  if (lost_end_ > Offset(0)) rows.push_back({kLostEndRow, lost_end_.value, 0, 0});
+  if (is_unverified_ || lost_end_ > Offset(0)) rows.push_back({kLostEndRow, lost_end_.value, 0, 0});
   if (replaces_missing_log_) rows.push_back({kReplacementRow, 0, 0, 0});
   return rows;
 }
@@ -167,7 +173,7 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
     if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
-    if (row[0] == kLostEndRow) damage.lost_end_ = at;
+    if (row[0] == kLostEndRow) damage.lost_end_ = at, damage.is_unverified_ = true;
     if (row[0] == kReplacementRow) damage.replaces_missing_log_ = true;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left

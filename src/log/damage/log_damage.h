@@ -80,6 +80,10 @@ class LogDamage {
   // The log was created in the place of a missing one, and has not been in sync since. The former one may have more records.
   bool replaces_missing_log() const { return replaces_missing_log_; }
   void set_replaces_missing_log(bool replaces);
+  // A start could not prove the log complete, and it has not caught up with a leader since. It may be an old copy of the
+  // replica, which lacks tombstones that the others have compacted away.
+  bool is_unverified() const { return is_unverified_; }
+  void set_unverified(bool unverified);
 
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
@@ -127,6 +131,7 @@ class LogDamage {
   Offset lost_end_{0};
   bool lacks_first_snapshot_ = false;
   bool replaces_missing_log_ = false;
+  bool is_unverified_ = false;
   std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;

@@ -187,6 +187,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     taken.leads = role.leader == p_.self;
     defence.observe(role.standing, role.in_sync, taken.leads);
     if (role.in_sync) partition->log().damage().set_replaces_missing_log(false);
+    partition->role().store_status();
     defence.set_given_up(std::move(role.given_up));
     if (taken.leads)
       partition->lead(role.term, high_watermark);

@@ -92,6 +92,7 @@ ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const Hoste
       .partial_copy = found.partial_copy || is_unreported_copy,
       .set_aside = strays_.contains(id),
       .damaged = found.log && !found.log->damage().ranges().empty(),
+      .unverified = found.log && found.log->damage().is_unverified(),
       .listed_end = found.log ? found.log->damage().lost_end() : Offset(0)};
   // The witness knows logs by their topic ids.
   if (!found.log && (found.name_reused || claim_ == StopClaim::kCrash)) return evidence;

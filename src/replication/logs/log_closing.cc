@@ -43,11 +43,10 @@ void LogClosing::start(const ReplicaTable& replicas, const std::map<TopicPartiti
     lane.lane().run([this, &lane, which = id, name = LogName(log.topic, id.partition), roots] {
       const auto partition = lane.find(which);
       const Offset high_watermark = partition->high_watermark();
-      const bool outdated = partition->role().may_be_outdated();
       lane.remove(which);
-      partition->retire([this, name, roots, partition, high_watermark, outdated] {
-        p_.lane.run([this, name, roots, high_watermark, outdated, taken = partition->take_log()]() mutable {
-          add(name, high_watermark, outdated, std::move(taken));
+      partition->retire([this, name, roots, partition, high_watermark] {
+        p_.lane.run([this, name, roots, high_watermark, taken = partition->take_log()]() mutable {
+          add(name, high_watermark, std::move(taken));
           for (const size_t root : roots) on_retired(root);
         });
       });
@@ -56,11 +55,9 @@ void LogClosing::start(const ReplicaTable& replicas, const std::map<TopicPartiti
   for (size_t root = 0, count = roots_.size(); root < count; ++root) on_retired(root);
 }
 
-void LogClosing::add(const LogName& name, Offset high_watermark, bool outdated, std::unique_ptr<Log> log) {
+void LogClosing::add(const LogName& name, Offset high_watermark, std::unique_ptr<Log> log) {
   DataDirectories::Closing& closing = roots_[p_.directories.place_of(*log).root].closing;
-  // Closing makes all of it durable. A lower recovery point keeps the next start from judging the log complete.
-  closing.recovery_points[name] =
-      log->log_end() - int64_t{outdated && log->log_end() > log->log_start() ? 1 : 0};
+  closing.recovery_points[name] = log->log_end();  // closing makes all of it durable
   closing.high_watermarks[name] = high_watermark;
   if (log->log_start() > Offset(0) || log->options().tiered()) closing.log_starts[name] = log->log_start();
   if (log->cleaned_to()) closing.cleaned[name] = *log->cleaned_to();

@@ -35,7 +35,7 @@ class LogClosing {
     OffsetCheckpoint kept, lost;
     size_t awaited = 1;  // logs that may still come, and one for start()
   };
-  void add(const LogName& name, Offset high_watermark, bool outdated, std::unique_ptr<Log> log);
+  void add(const LogName& name, Offset high_watermark, std::unique_ptr<Log> log);
   void on_retired(size_t root);
 
   Parts p_;

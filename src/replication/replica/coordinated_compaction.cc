@@ -65,7 +65,7 @@ Offset CoordinatedCompaction::report(const Log& log) const {
 }
 
 bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader,
-                                            bool may_be_old_copy) {
+                                            bool is_current) {
   if (log.log_end() == log.local_start()) continuity_.on_empty_log();
   const auto last_epoch = log.leader_epochs().latest();
   const AssignmentContinuity::Response response{
@@ -74,9 +74,9 @@ bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const
       {log.log_end(), last_epoch ? last_epoch->epoch : kNoLeaderEpoch},
       first_batch_of(batches)};
   continuity_.on_response(response);
-  may_be_old_copy |= (log.options().cleanup_compact || log.cleaned_to()) && last_epoch &&
-                     continuity_.predates_rollback(last_epoch->epoch);
-  return (continuity_.in_doubt() || (may_be_old_copy && continuity_.may_be_outdated())) &&
+  const bool predates_rollback = (log.options().cleanup_compact || log.cleaned_to()) && last_epoch &&
+                                 continuity_.predates_rollback(last_epoch->epoch);
+  return (continuity_.in_doubt() || ((!is_current || predates_rollback) && continuity_.may_be_outdated())) &&
          (!continuity_.has_watched(response) || is_uncoordinated(leader_)) &&
          skips_offsets(batches, log.log_end());
 }

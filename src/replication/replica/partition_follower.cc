@@ -105,8 +105,10 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
   if (whole->empty() && !fetched.records.empty())  // KIP-74
     return reject(fetched.offset, "the first batch is incomplete", std::move(done));
   fetched.records = *whole;
-  if (role_.compaction().must_start_over(log(), *whole, {fetched.high_watermark, fetched.epoch},
-                                         role_.may_be_old_copy())) {
+  const bool starts_over = role_.compaction().must_start_over(
+      log(), *whole, {fetched.high_watermark, fetched.epoch}, role_.is_current());
+  role_.store_status();
+  if (starts_over) {
     host_.logger.warn("replication", fmt::format("{}: copying the log again: it may be an outdated copy, and "
                                                  "the leader has compacted beyond its end, offset {}",
                                                  owner_.name(), log().log_end().value));

@@ -13,7 +13,7 @@ Offset known_end_of(const ReplicaEvidence& e, Offset committed) {
 }
 
 bool is_proven_whole(const ReplicaEvidence& e) {
-  if (e.directory_gone || e.damaged || e.differs_from_witness) return false;
+  if (e.directory_gone || e.damaged || e.unverified || e.differs_from_witness) return false;
   if (e.claim == StopClaim::kCrash) return true;
   return e.claim == StopClaim::kClean && e.high_watermark &&
          e.recovery_point == e.log_end.value_or(Offset(0));
@@ -32,7 +32,6 @@ ReplicaVerdict judge_replica(const ReplicaEvidence& evidence) {
     verdict.completeness = Completeness::kIncomplete;
   else if (is_proven_whole(e))
     verdict.completeness = Completeness::kComplete;
-  verdict.after_clean_stop = e.claim == StopClaim::kClean;
   verdict.refutes_claim = (e.claim == StopClaim::kCrash && (e.damaged || e.differs_from_witness)) ||
                           (e.claim == StopClaim::kSynced && e.damaged);
   return verdict;

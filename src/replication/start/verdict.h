@@ -26,6 +26,8 @@ struct ReplicaEvidence {
   bool partial_copy = false;      // the log is the target of a move that had not finished
   bool set_aside = false;         // a -stray directory has its topic id
   bool damaged = false;
+  bool unverified =
+      false;             // an earlier start could not prove the log complete, and it has not caught up since
   Offset listed_end{0};  // from the manifest, if the log no longer reaches it
   // From the checkpoint files; none: they have no entry.
   std::optional<Offset> high_watermark, recovery_point;
@@ -38,11 +40,9 @@ enum class Completeness : uint8_t { kComplete, kUnknown, kIncomplete };
 
 struct ReplicaVerdict {
   Completeness completeness = Completeness::kUnknown;
-  Offset committed{0};   // the highest high watermark that it has known
-  Offset known_end{0};   // the log has once reached this far
-  bool missing = false;  // it had a log with records, or may have one on an absent disk
-  bool after_clean_stop =
-      false;                   // only then would the files show that an earlier start had found an old copy
+  Offset committed{0};         // the highest high watermark that it has known
+  Offset known_end{0};         // the log has once reached this far
+  bool missing = false;        // it had a log with records, or may have one on an absent disk
   bool refutes_claim = false;  // the broker's claim cannot be trusted for any replica
 };
 

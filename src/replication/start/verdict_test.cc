@@ -27,8 +27,10 @@ std::vector<ReplicaEvidence> all_evidence() {
     vary(field, {std::nullopt, Offset(0), Offset(3), Offset(5), Offset(9)});
   for (const auto field : {&ReplicaEvidence::witnessed_end, &ReplicaEvidence::witnessed_high_watermark})
     vary(field, {Offset(0), Offset(5), Offset(9)});
-  for (const auto field : {&ReplicaEvidence::directory_gone, &ReplicaEvidence::partial_copy,
-                           &ReplicaEvidence::damaged, &ReplicaEvidence::differs_from_witness})
+  vary(&ReplicaEvidence::listed_end, {Offset(0), Offset(9)});
+  for (const auto field :
+       {&ReplicaEvidence::directory_gone, &ReplicaEvidence::partial_copy, &ReplicaEvidence::set_aside,
+        &ReplicaEvidence::unverified, &ReplicaEvidence::damaged, &ReplicaEvidence::differs_from_witness})
     vary(field, {false, true});
   return all;
 }
@@ -37,19 +39,22 @@ TEST(ReplicaVerdict, OnlyAProvenLogIsCompleteAndOnlyAProvenLossIsIncomplete) {
   for (const ReplicaEvidence& e : all_evidence()) {
     const ReplicaVerdict verdict = judge_replica(e);
     const Offset end = e.log_end.value_or(Offset(0));
-    const bool lacks_records =
-        e.high_watermark > end || e.witnessed_high_watermark > end || e.witnessed_end > end;
+    const bool lacks_records = e.high_watermark > end || e.witnessed_high_watermark > end ||
+                               e.witnessed_end > end || e.listed_end > end;
     const bool has_sign_of_loss = lacks_records || e.partial_copy;
     if (has_sign_of_loss) ASSERT_EQ(verdict.completeness, kIncomplete);
     if (verdict.completeness == kIncomplete)
-      ASSERT_TRUE(has_sign_of_loss || e.recovery_point > end || (e.directory_gone && !e.log_end));
+      ASSERT_TRUE(has_sign_of_loss || e.recovery_point > end ||
+                  ((e.directory_gone || e.set_aside) && !e.log_end));
     if (verdict.completeness == kComplete) {
       ASSERT_TRUE(e.claim == StopClaim::kCrash || (e.claim == StopClaim::kClean && e.recovery_point == end));
-      ASSERT_FALSE(e.damaged || e.differs_from_witness || e.directory_gone || verdict.refutes_claim);
+      ASSERT_FALSE(e.damaged || e.unverified || e.differs_from_witness || e.directory_gone ||
+                   verdict.refutes_claim);
     }
     ASSERT_GE(verdict.known_end, verdict.committed);
     ASSERT_GE(verdict.committed, e.high_watermark.value_or(Offset(0)));
-    ASSERT_EQ(verdict.missing, !e.log_end && (e.directory_gone || verdict.known_end > Offset(0)));
+    ASSERT_EQ(verdict.missing,
+              !e.log_end && (e.directory_gone || e.set_aside || verdict.known_end > Offset(0)));
   }
 }
 

@@ -68,6 +68,27 @@ def tombstones_and_markers_wait_for_an_absent_replica(context):
                 "their removal from all replicas")
 
 
+def miss_a_compacted_record(context):
+    """Broker 3 is killed, and the leader compacts beyond the end of its log."""
+    cluster = Cluster(context, ["moldau"] * 3, properties=BROKER).start()
+    leader, _, absent = cluster.brokers.values()
+    create(cluster, "t", [1, 2, 3], configs=TOPIC)
+    send(leader, b"kept", b"v")
+    absent.kill9()
+    for value in (b"old", b"new"):
+        send(leader, b"changed", value)
+    write_until(leader, lambda: stored_below(leader, 3) == {0, 2}, "the compaction")
+    return cluster, absent
+
+
+@case()
+def a_replica_that_is_whole_after_a_crash_is_not_copied_again(context):
+    cluster, absent = miss_a_compacted_record(context)
+    absent.start()
+    cluster.in_sync("t", 3)
+    assert "copying the log again" not in absent.log.read_text() and not list(absent.data.glob("t-0/removed-*"))
+
+
 @case()
 def a_replica_that_was_moved_away_and_back_while_down_is_copied_again(context):
     cluster = Cluster(context, ["moldau"] * 3, properties=BROKER).start()
