@@ -22,7 +22,7 @@ class PartitionDefence {
     restarted_ = may_yield_ = true;
     complete_ = verdict.completeness == Completeness::kComplete;
     opened_end_ = log_end;
-    if (verdict.committed > log_end) lost_end_ = verdict.committed;
+    if (verdict.committed > log_end) committed_at_start_ = verdict.committed;
   }
   // For each state of the partition that the broker applies. `in_sync`: in the ISR of a leader.
   void observe(ConflictStanding standing, bool in_sync, bool leads) {
@@ -35,7 +35,13 @@ class PartitionDefence {
   // False if the log and its high watermark may be older than what this replica has acknowledged.
   bool is_current(bool claim_accepted) const { return !restarted_ || (complete_ && claim_accepted); }
   // The start found committed records missing, and the replica has neither regained them nor led since.
-  bool lacks_committed(Offset log_end) const { return log_end < lost_end_ && last_led_ == kNoLeaderEpoch; }
+  bool lacks_committed(Offset log_end) const {
+    return log_end < committed_at_start_ && last_led_ == kNoLeaderEpoch;
+  }
+  // What it reports to an election as committed. A log that has lost records has lowered its high watermark to its end.
+  Offset known_committed(Offset high_watermark) const {
+    return restarted_ ? std::max(high_watermark, committed_at_start_) : high_watermark;
+  }
 
   // ---- as the leader
   void on_lead(LeaderEpoch epoch, Offset log_end) {
@@ -70,7 +76,8 @@ class PartitionDefence {
   bool complete_ = false;
   bool may_yield_ = false;
   std::vector<BrokerId> given_up_;
-  Offset opened_end_{0}, lost_end_{0}, led_from_{0};
+  Offset committed_at_start_{0};  // 0 unless the log ended below it
+  Offset opened_end_{0}, led_from_{0};
   LeaderEpoch last_led_ = kNoLeaderEpoch, doubted_epoch_ = kNoLeaderEpoch;
 };
 

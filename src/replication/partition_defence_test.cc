@@ -36,6 +36,15 @@ TEST(Defence, ARefusedClaimMakesALogOldUntilItIsInSync) {
   EXPECT_TRUE(defence.is_current(false));
 }
 
+TEST(Defence, ALostHighWatermarkIsReportedUntilTheReplicaIsInSync) {
+  PartitionDefence defence;
+  defence.on_start({.completeness = Completeness::kIncomplete, .committed = Offset(100)}, Offset(40));
+  defence.observe(ConflictStanding::kDefends, false, false);
+  EXPECT_EQ(defence.known_committed(Offset(40)), Offset(100));
+  defence.observe(ConflictStanding::kDefends, true, false);
+  EXPECT_EQ(defence.known_committed(Offset(40)), Offset(40));
+}
+
 TEST(Defence, AnAccusedLeaderIsInDoubtForOneEpoch) {
   PartitionDefence defence = restarted_leader();
   EXPECT_TRUE(defence.on_diverging(LeaderEpoch(3), Offset(20), {.defends = true}));

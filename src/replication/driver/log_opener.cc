@@ -491,8 +491,6 @@ void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> 
   if (const auto verdict = verdicts_.extract(id)) {
     opened.verdict = verdict.mapped();
     opened.high_watermark = std::max(opened.high_watermark, verdict.mapped().committed);
-    if (verdict.mapped().committed > log->log_end())
-      parts_.roles.log_ends().note_shortfall(id, opened.high_watermark);
   }
   // The files name offsets that the log doesn't have: it has lost them, or a crash came between a truncation and its checkpoint.
   opened.holds_appends = parts_.verdicts.losses().unreported().contains(id) ||

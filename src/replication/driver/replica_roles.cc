@@ -95,7 +95,6 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
     defended_.insert(id);
   else
     defended_.erase(id);
-  if (role.in_sync) log_ends_.forget_shortfall(id);
   if (partition.has_leader()) superseded_.erase(id);
   if (const auto conflict = conflicts_.find(id); conflict != conflicts_.end()) {
     if (conflict->second.epoch != partition.leader_epoch || role.standing == ConflictStanding::kUnsupported)
@@ -206,8 +205,9 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
       report_after_flush(id, *partition);
     } else if (role.reports_log_end) {
       const Log& log = partition->log();
-      taken.log_end = LogEndReporter::describe(role.term.epoch, log.log_end(), partition->high_watermark(),
-                                               log.leader_epochs());
+      taken.log_end =
+          LogEndReporter::describe(role.term.epoch, log.log_end(),
+                                   defence.known_committed(partition->high_watermark()), log.leader_epochs());
       taken.log_end->log_start = log.log_start().value;
       taken.log_end->uncommitted =
           defence.uncommitted_before(role.term.epoch, partition->high_watermark(), log.log_end());
@@ -278,7 +278,6 @@ bool ReplicaRoles::add_to(protocol::BrokerHeartbeatRequest& heartbeat) {
 
 void ReplicaRoles::forget(const TopicPartition& id) {
   log_ends_.forget(id);
-  log_ends_.forget_shortfall(id);
   conflicts_.erase(id);
   defended_.erase(id);
   superseded_.erase(id);

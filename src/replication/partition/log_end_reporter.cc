@@ -20,8 +20,6 @@ LogEndReporter::Report LogEndReporter::describe(LeaderEpoch epoch, Offset log_en
 void LogEndReporter::set(const TopicPartition& id, Report report) {
   report.topic_id = id.topic_id;
   report.partition = id.partition.value;
-  if (const auto shortfall = shortfalls_.find(id); shortfall != shortfalls_.end())
-    report.committed = std::max(report.committed, shortfall->second.value);
   const auto [at, is_new] = reports_.try_emplace(id);
   if (is_new || at->second.leader_epoch != report.leader_epoch) unsent_.insert(id);
   at->second = std::move(report);

@@ -24,11 +24,6 @@ class LogEndReporter {
   void set(const TopicPartition& id, Report report);
   void forget(const TopicPartition& id);
 
-  // The log was opened below its checkpointed high watermark. Reports name that offset until forget_shortfall().
-  void note_shortfall(const TopicPartition& id, Offset committed) { shortfalls_[id] = committed; }
-  // The replica is in sync again, or gone.
-  void forget_shortfall(const TopicPartition& id) { shortfalls_.erase(id); }
-
   // Some report has never been sent: the next heartbeat should go at once.
   bool has_unsent() const { return !unsent_.empty(); }
   // For one heartbeat: the unsent ones, then the others in rotation.
@@ -36,7 +31,6 @@ class LogEndReporter {
 
  private:
   std::map<TopicPartition, Report> reports_;
-  std::map<TopicPartition, Offset> shortfalls_;
   std::set<TopicPartition> unsent_;
   TopicPartition last_repeated_{};
 };

@@ -30,17 +30,5 @@ TEST(LogEndReporter, AnEpochWithoutRecordsIsNotReported) {
   EXPECT_EQ(LogEndReporter::describe(LeaderEpoch(4), Offset(41), Offset(0), epochs).epochs.back().epoch, 3);
 }
 
-TEST(LogEndReporter, ALostHighWatermarkIsReportedUntilTheReplicaIsInSync) {
-  const TopicPartition id{Uuid{1, 1}, PartitionId(0)};
-  LogEndReporter reporter;
-  reporter.note_shortfall(id, Offset(100));
-  reporter.forget(id);
-  reporter.set(id, {.log_end = 40, .committed = 40});
-  EXPECT_EQ(reporter.take().at(0).committed, 100);
-  reporter.forget_shortfall(id);
-  reporter.set(id, {.log_end = 40, .committed = 40});
-  EXPECT_EQ(reporter.take().at(0).committed, 40);
-}
-
 }  // namespace
 }  // namespace moldau
