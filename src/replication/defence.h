@@ -19,19 +19,32 @@ enum class ConflictStanding : uint8_t {
 };
 
 enum class Truncation : uint8_t {
-  kDiscard,
-  kKeep,       // the records may have been committed
-  kPermitted,  // they were; keep them
-  kForced,     // the same without a decision, which raises an alarm
-  kReport,     // refuse, and depose the leader
-  kRefuse,
+  kDiscard,    // truncate: the records were not committed
+  kKeep,       // truncate, and keep the batches in a file: they may have been committed
+  kPermitted,  // the same for committed records that an unclean election has given up
+  kForced,     // the same without such a decision, which raises an alarm
+  kReport,     // refuse, and ask the controller to compare the logs
+  kRefuse,     // refuse: the controller has compared them already
 };
 
-// The leader wants the log truncated to `to`. Not `is_current`: the high watermark is that of a checkpoint of unknown age.
-constexpr Truncation judge_truncation(Offset to, Offset high_watermark, bool is_current,
-                                      ConflictStanding standing) {
-  if (to >= high_watermark) return is_current ? Truncation::kDiscard : Truncation::kKeep;
-  switch (standing) {
+// A leader demands that a follower truncate its log. This is what the follower knows.
+struct TruncationDemand {
+  Offset to;
+  Offset high_watermark;  // the follower's
+  ConflictStanding standing = ConflictStanding::kDefends;
+  bool is_current =
+      true;  // false: after a restart, the high watermark may be older than what it has acknowledged
+  // Everything from `to` up to the high watermark is damaged. Those bytes are no records to defend.
+  bool is_damaged = false;
+  // The topic is compacted, and the leader has offsets up to the high watermark. It may have copied a compacted log, and
+  // then lacks a whole leader epoch although it lacks no record.
+  bool may_be_compacted = false;
+};
+
+constexpr Truncation judge_truncation(const TruncationDemand& demand) {
+  if (demand.to >= demand.high_watermark) return demand.is_current ? Truncation::kDiscard : Truncation::kKeep;
+  if (demand.is_damaged || demand.may_be_compacted) return Truncation::kKeep;
+  switch (demand.standing) {
     case ConflictStanding::kUnsupported: return Truncation::kForced;
     case ConflictStanding::kDefends: return Truncation::kReport;
     case ConflictStanding::kInConflict: return Truncation::kRefuse;

@@ -14,7 +14,7 @@ PartitionDefence restarted_leader() {
 
 TEST(Defence, OnlyADecisionPermitsATruncationBelowTheHighWatermark) {
   const auto judge = [](ConflictStanding standing) {
-    return judge_truncation(Offset(4), Offset(5), true, standing);
+    return judge_truncation({.to = Offset(4), .high_watermark = Offset(5), .standing = standing});
   };
   EXPECT_EQ(judge(ConflictStanding::kDefends), Truncation::kReport);
   EXPECT_EQ(judge(ConflictStanding::kInConflict), Truncation::kRefuse);
@@ -23,8 +23,17 @@ TEST(Defence, OnlyADecisionPermitsATruncationBelowTheHighWatermark) {
 }
 
 TEST(Defence, ATailIsKeptIfTheHighWatermarkMayBeOld) {
-  EXPECT_EQ(judge_truncation(Offset(5), Offset(5), true, ConflictStanding::kDefends), Truncation::kDiscard);
-  EXPECT_EQ(judge_truncation(Offset(5), Offset(5), false, ConflictStanding::kDefends), Truncation::kKeep);
+  EXPECT_EQ(judge_truncation({Offset(5), Offset(5)}), Truncation::kDiscard);
+  EXPECT_EQ(judge_truncation({.to = Offset(5), .high_watermark = Offset(5), .is_current = false}),
+            Truncation::kKeep);
+}
+
+TEST(Defence, DamagedOrCompactedRecordsAreKeptButNotDefended) {
+  for (const auto field : {&TruncationDemand::is_damaged, &TruncationDemand::may_be_compacted}) {
+    TruncationDemand demand{Offset(4), Offset(5)};
+    demand.*field = true;
+    EXPECT_EQ(judge_truncation(demand), Truncation::kKeep);
+  }
 }
 
 TEST(Defence, ARefusedClaimMakesALogOldUntilItIsInSync) {

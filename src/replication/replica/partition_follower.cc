@@ -269,19 +269,20 @@ void PartitionFollower::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, D
   std::optional<EpochEnd> own;
   if (const auto end = log().end_offset_for_epoch(leader.epoch)) own = EpochEnd{end->epoch, end->end_offset};
   const Offset to = truncation_offset(leader, own, log().log_end());
-  // A leader that has copied a compacted log may lack a whole epoch, although it lacks no offset.
-  const bool may_be_compacted = (log().options().cleanup_compact || log().cleaned_to()) &&
-                                leader.end >= role_.high_watermark() && to < role_.high_watermark();
-  defend_or_truncate(epoch, to, may_be_compacted ? Truncation::kKeep : judge(to), std::move(done));
+  const bool may_be_compacted =
+      (log().options().cleanup_compact || log().cleaned_to()) && leader.end >= role_.high_watermark();
+  defend_or_truncate(epoch, to, judge(to, may_be_compacted), std::move(done));
 }
 
-Truncation PartitionFollower::judge(Offset to) const {
+Truncation PartitionFollower::judge(Offset to, bool may_be_compacted) const {
   if (is_planted(PlantedBug::kObeysAnyTruncation)) return Truncation::kDiscard;
-  // Damaged records are not worth defending, and their epoch may be only a guess.
   const DamagedRange* range = log().damage().next_from(to);
-  if (to < role_.high_watermark() && range && range->first <= to && range->end >= role_.high_watermark())
-    return Truncation::kKeep;
-  return judge_truncation(to, role_.high_watermark(), role_.is_current(), role_.defence().standing());
+  return judge_truncation({.to = to,
+                           .high_watermark = role_.high_watermark(),
+                           .standing = role_.defence().standing(),
+                           .is_current = role_.is_current(),
+                           .is_damaged = range && range->first <= to && range->end >= role_.high_watermark(),
+                           .may_be_compacted = may_be_compacted});
 }
 
 void PartitionFollower::defend_or_truncate(LeaderEpoch epoch, Offset to, Truncation verdict, Done done) {

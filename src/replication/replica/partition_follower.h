@@ -65,7 +65,7 @@ class PartitionFollower {
   void reject(Offset offset, const std::string& why, Done done);
   void defend_or_truncate(LeaderEpoch epoch, Offset to, Truncation verdict, Done done);
   void defend(LeaderEpoch epoch, Offset to, Truncation verdict, Done done);
-  Truncation judge(Offset to) const;
+  Truncation judge(Offset to, bool may_be_compacted = false) const;
   void truncate(LeaderEpoch epoch, Offset to, TruncatedBatches batches, Done done);
   void postpone_restart(const std::string& why, Done done);
   void cut(LogOwner::Operation how, Done done);

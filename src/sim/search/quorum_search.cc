@@ -217,9 +217,11 @@ class Search {
     if (source.untouched && follower.log.size() > source.log.size()) return step("yield to", id, resign);
     const PartitionRegistration& p = controller_.partition(*follower.metadata);
     const Offset common(std::ranges::mismatch(follower.log, source.log).in1 - follower.log.begin());
-    const Truncation verdict = judge_truncation(
-        common, Offset(static_cast<int64_t>(follower.high_watermark)), true,
-        p.in_conflict.contains(id) ? ConflictStanding::kInConflict : ConflictStanding::kDefends);
+    const Truncation verdict =
+        judge_truncation({.to = common,
+                          .high_watermark = Offset(static_cast<int64_t>(follower.high_watermark)),
+                          .standing = p.in_conflict.contains(id) ? ConflictStanding::kInConflict
+                                                                 : ConflictStanding::kDefends});
     if (verdict == Truncation::kDiscard)
       step("truncate", id, [&](SearchState& s) {
         of(s, id).log.pop_back();
