@@ -46,6 +46,17 @@ bool has_only_markers(Bytes batches) {
 
 }  // namespace
 
+// Makes the callback of a wait. During the wait, the partition may have gone or changed its leader: then `done` gets
+// NOT_LEADER_OR_FOLLOWER. Otherwise `step` runs with `done` and the callback's arguments.
+template <class Step>
+auto PartitionFollower::resume(LeaderEpoch epoch, Done done, Step step) {
+  return [this, watch = lifetime_.watch(), epoch, done = std::move(done),
+          step = std::move(step)](auto&&... results) mutable {
+    if (!watch.alive() || !role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    step(std::move(done), std::forward<decltype(results)>(results)...);
+  };
+}
+
 LogPosition PartitionFollower::position() const {
   const auto latest = log().leader_epochs().latest();
   return {log().log_end(), latest ? latest->epoch : kNoLeaderEpoch,
@@ -73,13 +84,10 @@ void PartitionFollower::durable_position(LeaderEpoch epoch, Done done) {
 void PartitionFollower::checkpointed_position(LeaderEpoch epoch, Done done) {
   if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   checkpoint_.write_log_start(
-      [this, watch = lifetime_.watch(), epoch, start = log().log_start(), done = std::move(done)]() mutable {
-        if (!watch.alive() || !role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-        if (checkpoint_.log_start() < start) return done({.error = ErrorCode::kKafkaStorageError});
-        owner_.when_resumed([this, epoch, done = std::move(done)]() mutable {
-          done(role_.follows(epoch) ? followed() : Followed{.error = ErrorCode::kNotLeaderOrFollower});
-        });
-      });
+      resume(epoch, std::move(done), [this, epoch, start = log().log_start()](Done then) {
+        if (checkpoint_.log_start() < start) return then({.error = ErrorCode::kKafkaStorageError});
+        owner_.when_resumed(resume(epoch, std::move(then), [this](Done last) { last(followed()); }));
+      }));
 }
 
 // ---- appending
@@ -167,11 +175,9 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
   if (completes_copy(fetched)) return flush_copy(fetched.epoch, std::move(done));
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
-  owner_.sync([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
-    if (!flushed) return done({.error = flushed.error().code});
-    if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    done(followed());
-  });
+  owner_.sync(resume(fetched.epoch, std::move(done), [this](Done then, const Status& synced) {
+    then(synced ? followed() : Followed{.error = synced.error().code});
+  }));
 }
 
 // The next fetch may end a reassignment, which deletes a copy that has long been durable.
@@ -186,12 +192,11 @@ bool PartitionFollower::has_unflushed_copy() const {
 
 // A complete copy is flushed only once in a leader epoch, so that a slow disk still catches up.
 void PartitionFollower::flush_copy(LeaderEpoch epoch, Done done) {
-  owner_.flush([this, epoch, done = std::move(done)](const Status& flushed) mutable {
-    if (!flushed) return done({.error = flushed.error().code});
-    if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  owner_.flush(resume(epoch, std::move(done), [this, epoch](Done then, const Status& flushed) {
+    if (!flushed) return then({.error = flushed.error().code});
     flushed_copy_in_ = epoch;
-    done(followed());
-  });
+    then(followed());
+  }));
 }
 
 int64_t PartitionFollower::lag() const {
@@ -253,12 +258,13 @@ void PartitionFollower::append_after_open(Fetched fetched, Done done) {
       host_.logger.limited(io::Level::kError, "replication", opened.error().message);
       return done({.error = opened.error().code});
     }
-    owner_.when_resumed([this, end, fetched = std::move(fetched), done = std::move(done)]() mutable {
-      if (!role_.follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-      if (log().log_end() != end) return done(followed());
-      if (checkpoint_.holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});
-      append_batches(std::move(fetched), OpenFiles::kOnLane, std::move(done));
-    });
+    const LeaderEpoch epoch = fetched.epoch;
+    owner_.when_resumed(
+        resume(epoch, std::move(done), [this, end, fetched = std::move(fetched)](Done then) mutable {
+          if (log().log_end() != end) return then(followed());
+          if (checkpoint_.holds_appends()) return then({.error = ErrorCode::kKafkaStorageError});
+          append_batches(std::move(fetched), OpenFiles::kOnLane, std::move(then));
+        }));
   });
 }
 
@@ -341,20 +347,16 @@ void PartitionFollower::restart_in(LeaderEpoch epoch, LeaderRange leader, Done d
 
 void PartitionFollower::restart_after(LeaderEpoch epoch, Offset log_start, OffsetAndEpoch last, Done done) {
   if (!host_.remote_logs) return postpone_restart("this broker has no remote store", std::move(done));
+  auto on_state = [this, epoch, log_start, last](Done then, Result<ports::RestartState> found) {
+    auto restart = [this, epoch, log_start, last, state = std::move(found)](Done restarted) mutable {
+      if (log().log_end() > last.offset) return durable_position(epoch, std::move(restarted));
+      if (!state) return postpone_restart(state.error().message, std::move(restarted));
+      restart_from(epoch, log_start, std::move(*state), std::move(restarted));
+    };
+    owner_.when_open(resume(epoch, std::move(then), std::move(restart)));
+  };
   host_.remote_logs->restart_state(host_.lane, owner_.identity().id, last.epoch, last.offset,
-                                   [this, watch = lifetime_.watch(), epoch, log_start, last,
-                                    done = std::move(done)](Result<ports::RestartState> state) mutable {
-                                     if (!watch.alive())
-                                       return done({.error = ErrorCode::kNotLeaderOrFollower});
-                                     owner_.when_open([this, epoch, log_start, last, state = std::move(state),
-                                                       done = std::move(done)]() mutable {
-                                       if (!role_.follows(epoch) || log().log_end() > last.offset)
-                                         return durable_position(epoch, std::move(done));
-                                       if (!state)
-                                         return postpone_restart(state.error().message, std::move(done));
-                                       restart_from(epoch, log_start, std::move(*state), std::move(done));
-                                     });
-                                   });
+                                   resume(epoch, std::move(done), std::move(on_state)));
 }
 
 void PartitionFollower::restart_from(LeaderEpoch epoch, Offset log_start, ports::RestartState state,

@@ -54,6 +54,8 @@ class PartitionFollower {
 
  private:
   Log& log() const { return owner_.log(); }
+  template <class Step>
+  auto resume(LeaderEpoch epoch, Done done, Step step);
   Followed followed() const;
   bool completes_copy(const Fetched& fetched) const;
   void flush_copy(LeaderEpoch epoch, Done done);
