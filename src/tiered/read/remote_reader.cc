@@ -5,13 +5,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <list>
 
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "config/value.h"
 #include "metadata/cluster_image.h"
 #include "metadata/topic_names.h"
-#include "tiered/read/deletion_checks.h"
+#include "tiered/catalog/deletion_check.h"
 #include "tiered/read/disputed_segments.h"
 #include "tiered/read/upload_searches.h"
 
@@ -72,9 +73,9 @@ ports::RestartState state_from_catalog(const SegmentTable& table, const RemoteSe
 }  // namespace
 
 struct RemoteReader::Started {
-  Started(RemoteReader& reader, ports::ObjectStore& store, Catalog& source)
+  Started(RemoteReader& reader, ports::ObjectStore& bucket, Catalog& source)
       : catalog(source),
-        deletions(store, reader.key_prefix_),
+        store(bucket),
         uploads(reader.runtime_, store, source, reader.key_prefix_),
         objects(reader.runtime_, store, reader.key_prefix_, kReadDownloadBytes, reader.report_),
         restart_objects(reader.runtime_, store, reader.key_prefix_, kRestartDownloadBytes, reader.report_),
@@ -84,7 +85,8 @@ struct RemoteReader::Started {
   }
 
   Catalog& catalog;
-  DeletionChecks deletions;
+  ports::ObjectStore& store;
+  std::list<DeletionCheck> deletions;
   UploadSearches uploads;
   SegmentObjects objects;
   SegmentObjects restart_objects;  // neither consumers nor their quota delay a follower
@@ -187,7 +189,7 @@ void RemoteReader::close() {
   cache_.close();
   confirmed_.close();
   if (!started_) return;
-  started_->deletions.close();
+  started_->deletions.clear();
   started_->uploads.close();
   started_->segments.close();
   started_->objects.close();
@@ -460,12 +462,19 @@ void RemoteReader::restart_state(io::Lane& from, const TopicPartition& partition
     const auto table = is_running() ? started_->catalog.table(partition) : std::nullopt;
     if (!topic || !table)
       return done(fail(ErrorCode::kReplicaNotAvailable, "the metadata of remote segments is not loaded yet"));
-    if (epoch == kNoLeaderEpoch)
-      return started_->deletions.start(
-          {*topic, partition}, *table, offset, [done = std::move(done)](const Status& deleted) mutable {
-            done(deleted ? fail(ErrorCode::kOffsetOutOfRange, "the offset has no leader epoch")
-                         : std::unexpected(deleted.error()));
-          });
+    if (epoch == kNoLeaderEpoch) {
+      constexpr size_t kMaxChecks = 32;
+      std::list<DeletionCheck>& checks = started_->deletions;
+      if (checks.size() >= kMaxChecks)
+        return done(fail(ErrorCode::kReplicaNotAvailable, "other partitions are being checked"));
+      const auto check = checks.emplace(checks.end(), started_->store, key_prefix_, *table,
+                                        DeletionCheck::Gap{{*topic, partition}, offset, offset});
+      return check->start([&checks, check, done = std::move(done)](const Status& deleted) mutable {
+        checks.erase(check);
+        done(deleted ? fail(ErrorCode::kOffsetOutOfRange, "the offset has no leader epoch")
+                     : std::unexpected(deleted.error()));
+      });
+    }
     ++report_.counters(*topic).restart_requests;
     Restarting restart{*topic, {}, std::move(done)};
     const std::vector<EpochEntry> lineage{{epoch, offset}};

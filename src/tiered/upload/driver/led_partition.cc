@@ -290,12 +290,20 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
 }
 
 void LedPartition::skip_gap(const SegmentTable& table, const LeaderView& view, Offset end) {
-  gap_check_ =
-      std::make_unique<GapCheck>(context_, log_.name(), table, view, end, [this, end](const Status& deleted) {
-        gap_check_.reset();
-        if (!deleted) return conclude(advancing_, "find the oldest remote segment", deleted);
-        raise_log_start(end, "the remote segments below it were deleted");
-      });
+  const auto is_of_log = [&](const RemoteSegment& segment) {
+    return segment.is_within(view.epochs, view.log_end);
+  };
+  deletion_check_ =
+      std::make_unique<DeletionCheck>(context_.store, context_.options.key_prefix, table,
+                                      DeletionCheck::Gap{log_.name(), view.log_start, end - 1, is_of_log});
+  deletion_check_slot_ = context_.note_slots.take([this, end] {
+    deletion_check_->start([this, end](const Status& deleted) {
+      deletion_check_.reset();
+      deletion_check_slot_ = {};
+      if (!deleted) return conclude(advancing_, "find the oldest remote segment", deleted);
+      raise_log_start(end, "the remote segments below it were deleted");
+    });
+  });
 }
 
 void LedPartition::raise_log_start(Offset to, std::string_view cause) {

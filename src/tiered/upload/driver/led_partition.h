@@ -5,9 +5,11 @@
 //   CatalogFirst  nothing is planned before the catalog has the records of all earlier leaders
 //   OwnStore      no upload or note goes to a store that lacks every trace of the records that are only remote
 #pragma once
+#include "tiered/catalog/deletion_check.h"
 #include "tiered/restore/leader_note.h"
-#include "tiered/upload/driver/gap_check.h"
 #include "tiered/upload/driver/segment_upload.h"
+#include "tiered/upload/driver/upload_context.h"
+#include "tiered/upload/leader_view.h"
 #include "tiered/upload/retention_planner.h"
 
 namespace moldau::tiered {
@@ -68,7 +70,8 @@ class LedPartition {
   std::optional<bool> note_stops_uploads_;    // nullopt until the first update of the note has ended
   std::optional<SegmentTable> at_disabling_;  // set while the remote data is to be deleted
   std::unique_ptr<SegmentUpload> upload_;
-  std::unique_ptr<GapCheck> gap_check_;
+  std::unique_ptr<DeletionCheck> deletion_check_;
+  TransferSlots::Ticket deletion_check_slot_;
   TransferSlots::Ticket note_slot_, probe_slot_;
   ports::ObjectStore::Call note_call_, probe_call_;
   std::optional<Instant> deadline_;
