@@ -1,4 +1,4 @@
-#include "server/mirror/lane_copies.h"
+#include "mirror/driver/lane_copies.h"
 
 #include <algorithm>
 

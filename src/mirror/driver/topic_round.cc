@@ -1,4 +1,4 @@
-#include "server/mirror/topic_round.h"
+#include "mirror/driver/topic_round.h"
 
 #include <fmt/format.h>
 

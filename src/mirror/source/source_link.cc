@@ -1,4 +1,4 @@
-#include "server/mirror/source/source_link.h"
+#include "mirror/source/source_link.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "server/mirror/source/source_client.h"
+#include "mirror/source/source_client.h"
 
 #include <fmt/format.h>
 

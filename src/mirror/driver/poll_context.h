@@ -1,11 +1,11 @@
 // What the polls of one mirror's source work with. Owner: the control lane.
 #pragma once
 #include "mirror/settings.h"
+#include "mirror/source/source_client.h"
 #include "mirror/topic_mark.h"
 #include "net/brokers/broker_link.h"
 #include "ports/controller.h"
 #include "ports/mirrors.h"
-#include "server/mirror/source/source_client.h"
 
 namespace moldau::ports {
 class GroupsPort;

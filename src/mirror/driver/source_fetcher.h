@@ -6,10 +6,10 @@
 #pragma once
 #include <set>
 
+#include "mirror/driver/partition_copy.h"
+#include "mirror/source/source_link.h"
 #include "protocol/messages/fetch.h"
 #include "replication/replica_fetch_session.h"
-#include "server/mirror/partition_copy.h"
-#include "server/mirror/source/source_link.h"
 
 namespace moldau::mirror {
 

@@ -1,11 +1,11 @@
-#include "server/mirror/mirrors.h"
+#include "mirror/driver/mirrors.h"
 
 #include "metadata/topic_names.h"
 #include "mirror/description.h"
+#include "mirror/driver/mirror_lane.h"
+#include "mirror/driver/offset_round.h"
+#include "mirror/driver/topic_round.h"
 #include "replication/partition/partitions.h"
-#include "server/mirror/mirror_lane.h"
-#include "server/mirror/offset_round.h"
-#include "server/mirror/topic_round.h"
 
 namespace moldau::mirror {
 

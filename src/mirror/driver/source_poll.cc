@@ -1,4 +1,4 @@
-#include "server/mirror/source_poll.h"
+#include "mirror/driver/source_poll.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,8 +1,8 @@
-#include "server/mirror/partition_copy.h"
+#include "mirror/driver/partition_copy.h"
 
 #include <fmt/format.h>
 
-#include "server/mirror/source/source_link.h"
+#include "mirror/source/source_link.h"
 
 namespace moldau::mirror {
 namespace {

@@ -1,6 +1,6 @@
 // The round that copies the committed offsets of the groups that this broker coordinates.
 #pragma once
-#include "server/mirror/source_poll.h"
+#include "mirror/driver/source_poll.h"
 
 namespace moldau::mirror {
 

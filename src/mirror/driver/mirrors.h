@@ -2,9 +2,9 @@
 // progress. Nothing here waits for a lane or a source. Owner: the control lane.
 #pragma once
 #include "metadata/cluster_delta.h"
+#include "mirror/driver/poll_context.h"
 #include "mirror/progress.h"
 #include "ports/metrics.h"
-#include "server/mirror/poll_context.h"
 
 namespace moldau {
 class Partitions;

@@ -1,4 +1,4 @@
-#include "server/mirror/mirror_lane.h"
+#include "mirror/driver/mirror_lane.h"
 
 namespace moldau::mirror {
 

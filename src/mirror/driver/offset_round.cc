@@ -1,4 +1,4 @@
-#include "server/mirror/offset_round.h"
+#include "mirror/driver/offset_round.h"
 
 #include <fmt/format.h>
 

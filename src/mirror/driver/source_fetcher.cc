@@ -1,4 +1,4 @@
-#include "server/mirror/source_fetcher.h"
+#include "mirror/driver/source_fetcher.h"
 
 #include <algorithm>
 
