@@ -48,13 +48,23 @@ inline constexpr int16_t kLatestKafkaMetadataVersion = 33;  // 4.4-IV2
 // Our own: above all that Apache Kafka will come to. So is the ClusterIdRecord's number.
 inline constexpr int16_t kMoldauMetadataVersion = 1000;  // moldau-1.0-IV0
 inline constexpr int16_t kClusterIdRecordType = 1000;
-inline constexpr int16_t kMoldauVersion = 1;  // of moldau.version: can run at kMoldauMetadataVersion
-// Of moldau.version: can replay ACLs, SCRAM credentials and delegation tokens. Apache Kafka's nodes can, too.
-inline constexpr int16_t kMoldauVersionWithSecurity = 2;
-inline constexpr int16_t kMoldauVersionWithTiering = 6;
-inline constexpr int16_t kMoldauVersionWithJournal = 7;
-// Replicas defend their committed records, and brokers compare their clocks.
-inline constexpr int16_t kMoldauVersionWithConflicts = 8;
+
+// The levels of moldau.version. A node registers with the highest one that it supports, and Apache Kafka's nodes with none.
+// What a node can do from each level on:
+inline constexpr int16_t kMoldauVersion = 1;  // run at kMoldauMetadataVersion
+inline constexpr int16_t kMoldauVersionWithSecurity =
+    2;  // replay ACLs, SCRAM credentials and tokens, as Kafka can too
+inline constexpr int16_t kMoldauVersionWithReports = 3;  // respond to requests for reports
+inline constexpr int16_t kMoldauVersionWithSafety =
+    4;  // exchange what keeps replicas from losing or resurrecting records
+inline constexpr int16_t kMoldauVersionWithHealing =
+    5;  // report damage and free space, and repair other replicas
+inline constexpr int16_t kMoldauVersionWithTiering = 6;  // host tiered topics
+inline constexpr int16_t kMoldauVersionWithJournal = 7;  // replay a journal
+inline constexpr int16_t kMoldauVersionWithClientReports =
+    7;  // the reports from kClients on, and DescribeAcls' `check_access`
+inline constexpr int16_t kMoldauVersionWithConflicts = 8;  // defend committed records, and compare clocks
+
 // A broker registers with it if it has a store for tiered storage. Never finalized.
 inline constexpr std::string_view kTieredStoreFeature = "moldau.tiered.store";
 

@@ -1,4 +1,4 @@
-// The level of moldau.version at which nodes exchange reports of damage and of free space, and repair each other's logs.
+// Whether nodes have the level of moldau.version at which they exchange reports of damage and of free space, and repair each other's logs.
 #pragma once
 #include <cstdint>
 
@@ -6,8 +6,6 @@
 #include "metadata/features.h"
 
 namespace moldau {
-
-inline constexpr int16_t kMoldauVersionWithHealing = 5;
 
 // False for Apache Kafka's nodes and for older releases.
 inline bool has_healing_version(const FeatureRanges& registered) {

@@ -1,4 +1,4 @@
-// The levels of moldau.version at which nodes exchange what keeps replicas from losing or resurrecting records.
+// Whether nodes have the levels of moldau.version at which they exchange what keeps replicas from losing or resurrecting records.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -7,8 +7,6 @@
 #include "metadata/features.h"
 
 namespace moldau {
-
-inline constexpr int16_t kMoldauVersionWithSafety = 4;
 
 // False for Apache Kafka's nodes and for older releases.
 inline bool has_safety_version(const FeatureRanges& registered) {

@@ -5,11 +5,6 @@
 
 namespace moldau {
 
-// Of moldau.version: the node responds to requests for reports.
-inline constexpr int16_t kMoldauVersionWithReports = 3;
-// Likewise for the reports from kClients on, and for DescribeAcls' field `check_access`.
-inline constexpr int16_t kMoldauVersionWithClientReports = 7;
-
 // The values of the requests' field `report`.
 enum class ReportKind : int8_t {
   kControllerStatus = 1,  // DescribeQuorum
