@@ -32,6 +32,20 @@ TEST(FullDisk, removed_batches_go_early_only_if_another_replica_is_in_sync) {
   }
 }
 
+TEST(FullDisk, an_idle_followers_removed_batches_give_way_to_another_topic) {
+  BrokerBench b(5);
+  b.add_broker(BrokerId(2));
+  b.host_topic("t");
+  b.host_topic("idle", 1, BrokerId(2));
+  b.wait([&] { return b.partition("idle") != nullptr; });
+  const std::string file = b.partition("idle")->log().directory() + "/removed-1-0-whole.batches";
+  ASSERT_TRUE(b.disk().replace(file, as_bytes(std::string(5000, 'x'))));
+  b.disk().set_capacity(b.disk().used_bytes());
+  ASSERT_NE(b.produce("t"), ErrorCode::kNone);
+  b.world().run_for(1s);
+  EXPECT_FALSE(*b.disk().exists(file));
+}
+
 TEST(FullDisk, retention_frees_it) {
   for (const int32_t segment_bytes : {1 << 20, 9000}) {
     BrokerBench b(1);

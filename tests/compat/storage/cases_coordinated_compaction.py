@@ -2,6 +2,7 @@
 import signal
 import time
 
+from compat.healing.power_loss import lose_power
 from harness.admin_port import metrics
 from harness.batches import TRANSACTIONAL, batch, read_batches
 from harness.bodies import produce
@@ -68,13 +69,13 @@ def tombstones_and_markers_wait_for_an_absent_replica(context):
                 "their removal from all replicas")
 
 
-def miss_a_compacted_record(context):
-    """Broker 3 is killed, and the leader compacts beyond the end of its log."""
+def miss_a_compacted_record(context, end):
+    """Broker 3 is ended, and the leader compacts beyond the end of its log."""
     cluster = Cluster(context, ["moldau"] * 3, properties=BROKER).start()
     leader, _, absent = cluster.brokers.values()
     create(cluster, "t", [1, 2, 3], configs=TOPIC)
     send(leader, b"kept", b"v")
-    absent.kill9()
+    end(absent)
     for value in (b"old", b"new"):
         send(leader, b"changed", value)
     write_until(leader, lambda: stored_below(leader, 3) == {0, 2}, "the compaction")
@@ -83,10 +84,26 @@ def miss_a_compacted_record(context):
 
 @case()
 def a_replica_that_is_whole_after_a_crash_is_not_copied_again(context):
-    cluster, absent = miss_a_compacted_record(context)
+    cluster, absent = miss_a_compacted_record(context, lambda broker: broker.kill9())
     absent.start()
     cluster.in_sync("t", 3)
     assert "copying the log again" not in absent.log.read_text() and not list(absent.data.glob("t-0/removed-*"))
+
+
+@case()
+def an_unverified_log_stays_so_through_a_crash_and_a_clean_stop(context):
+    cluster, absent = miss_a_compacted_record(context, lose_power)
+    others = [cluster.brokers[2], cluster.brokers[1]]
+    for broker in others:
+        broker.stop()
+    absent.start()
+    wait_until(lambda: b"damage 8 " in (absent.data / "t-0/manifest").read_bytes(), 30, "the status in the manifest")
+    absent.kill9()
+    absent.start().stop()
+    for broker in (*others, absent):
+        broker.start()
+    cluster.in_sync("t", 3)
+    assert "copying the log again" in absent.log.read_text()
 
 
 @case()

@@ -2,6 +2,7 @@
 import json
 import shutil
 
+from compat.tiered.mock_cloud import mock_cloud
 from compat.tiered.support import (EARLIEST, LATEST, PATIENCE_S, TIERED, bucket, check_records, listed, objects, tiered_cluster, value,
                                    wait_until_remote, write)
 from harness import bodies, rdkafka
@@ -201,3 +202,18 @@ def restore_has_the_records_before_an_unclean_election_inside_a_segment(context)
     write(leader, "t", 15, 30)
     wait_until_remote(leader, "t", 20)
     check_records(leader, "t", 0, 30)
+
+
+@case()
+def restore_slows_down_while_the_store_throttles_it(context):
+    with mock_cloud() as cloud:
+        cluster = tiered_cluster(context, store=cloud.store | cloud.keys).start()
+        node = cluster.brokers[1]
+        create_on(node, "t", [1], configs=TIERED)
+        write(node, "t", 0, 35)
+        wait_until_remote(node, "t", 30)
+        lose_all_disks(cluster)
+        cluster.start()
+        refusals = [429] * 5  # more than the attempts for other errors
+        cloud.refuses = lambda _, url, __: url.path.endswith("manifest") and f"{0:020}" in url.path and refusals and refusals.pop()
+        assert ranges(restore(node, "t", "--yes")[0]) == [(0, 30)] and not refusals
