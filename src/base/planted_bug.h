@@ -1,6 +1,5 @@
 // Planted bugs: known mistakes that one build of their own (MOLDAU_PLANTED_BUGS) can make on demand, to show that the
 // simulation would find them. In every other build is_planted() is false for the compiler: nothing of them is left.
-// docs/internals/simulation.md has the list.
 #pragma once
 
 namespace moldau {

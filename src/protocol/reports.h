@@ -1,5 +1,5 @@
 // Reports: what the console shows and Kafka's protocol does not have. They travel in tagged fields of existing requests;
-// docs/internals/protocol.md lists them.
+// src/protocol/README.md lists them.
 #pragma once
 #include <cstdint>
 

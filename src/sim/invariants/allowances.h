@@ -1,5 +1,5 @@
 // Allowances: behaviour that the simulator excuses or avoids, although a user may not expect it. Each has a row in
-// docs/reference/limits.md. A run counts how often it has used each, and a long run prints the sums.
+// docs/internals/failure-model.md. A run counts how often it has used each, and a long run prints the sums.
 #pragma once
 #include <array>
 #include <string>
