@@ -162,7 +162,7 @@ std::string why_voter_lags(const QuorumView& quorum, const QuorumMember& voter) 
     return fmt::format("voter {} is not caught up with active controller {}", voter.id, quorum.leader);
   return fmt::format(
       "voter {0} runs with a new disk, and does not vote. If the old disk will not return, run `moldau "
-      "quorum remove {0}`, then `moldau quorum add {0}`",
+      "quorum remove {0}`, then `moldau quorum add {0} --listener NAME://HOST:PORT`",
       voter.id);
 }
 
