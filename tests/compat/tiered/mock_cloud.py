@@ -79,6 +79,17 @@ class MockCloud(http.server.ThreadingHTTPServer):
         self.objects[key] = b"".join(parts[number] for number in sorted(parts))
         return 200, xml("CompleteMultipartUploadResult", ETag='"1"'), {}
 
+    def _listing(self, prefix, delimiter):
+        found, folders = [], set()
+        for name, content in sorted(self.objects.copy().items()):
+            if not name.startswith(prefix):
+                continue
+            if delimiter and (end := name.find(delimiter, len(prefix))) >= 0:
+                folders.add(name[:end + 1])
+            else:
+                found.append(xml("Contents", Key=name, Size=len(content), LastModified=EXPIRY))
+        return xml("ListBucketResult", *found, *(xml("CommonPrefixes", Prefix=name) for name in sorted(folders)), IsTruncated="false")
+
     def _bucket(self, method, url, headers, body):
         key, query = url.path.removeprefix("/logs/"), dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         if query and method != "GET":
@@ -86,9 +97,7 @@ class MockCloud(http.server.ThreadingHTTPServer):
         if "uploads" in query:
             return 200, xml("ListMultipartUploadsResult", IsTruncated="false"), {}
         if query:
-            found = [xml("Contents", Key=name, Size=len(content), LastModified=EXPIRY)
-                     for name, content in self.objects.copy().items() if name.startswith(query["prefix"])]
-            return 200, xml("ListBucketResult", *found, IsTruncated="false"), {}
+            return 200, self._listing(query["prefix"], query.get("delimiter")), {}
         if method == "PUT":
             self.objects[key] = body
             return 200, "", {}
