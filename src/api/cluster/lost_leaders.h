@@ -1,5 +1,5 @@
 // LostLeaders: the brokers whose connection to a replica fetcher of this broker has just broken. They have probably crashed,
-// and the controller is about to fence them. Pure. Metadata responses use it in two ways (docs/concepts/failures.md):
+// and the controller is about to fence them. Pure. Metadata responses use it in two ways (docs/internals/controller.md):
 //
 // * A response that would name such a leader waits for the fencing. Clients ask the moment their own connection breaks, and
 //   librdkafka then not for another second.
