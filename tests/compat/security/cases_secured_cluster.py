@@ -12,7 +12,7 @@ from compat.security.tls_nodes import tls_broker
 from harness import ROOT, bodies, rdkafka
 from harness.admin_port import get
 from harness.broker import MOLDAU, READY
-from harness.cases import case, client_case
+from harness.cases import Context, case, client_case
 from harness.certificates import RSA, Authority
 from harness.client import call
 from harness.cluster import Cluster
@@ -60,6 +60,19 @@ class Manual:
             wait_until(lambda n=node: get(n, "/health")[0] == 200, 60, lambda n=node: get(n, "/health")[1])
 
 
+def add_a_broker(context: Context, manual: Manual) -> None:
+    """The page's section "Add a node": the machine d is only a broker."""
+    certificate, server = manual.blocks[9:]
+    definitions = re.sub(r"(?m)^(openssl|for|issue) .*\n", "", manual.blocks[0])
+    assert (done := manual.shell(definitions + certificate)).returncode == 0, done
+    broker = context.new_broker(folder="d")
+    broker.formatted = False
+    manual.ports["d"] = {"9092": broker.port, "9094": free_port()}
+    text = manual.on_loopback(server.replace("//d:", "//:"), "d").replace("/var/lib/moldau", str(broker.data))
+    broker.properties = dict(line.split("=", 1) for line in text.splitlines() if line) | {"moldau.admin.listener": "none"}
+    broker.start()
+
+
 @case()
 def the_manual_secures_a_cluster(context):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False).start()
@@ -91,12 +104,15 @@ def the_manual_secures_a_cluster(context):
     assert "earlier" in shell("moldau topic list").stdout
     assert shell("echo x | moldau produce earlier -b a:9092 --command-config alice.properties --timeout 2").returncode == 1
     assert not any("alice-secret" in node.log.read_text() for node in nodes.values())
+    add_a_broker(context, manual)
+    wait_until(lambda: brokers_listed("a") == 4, 60, "four brokers")
+    assert (done := shell("moldau reassign start payments --to 1,2,4 --throttle 50MB && moldau cluster health --wait")).returncode == 0, done
 
 
 def secure_under_load(context, dynamic):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False, properties={"min.insync.replicas": "2"}).start()
     manual = Manual(context, cluster)
-    certificates, server, admin, administer, alice, _, add, switch, close = manual.blocks
+    certificates, server, admin, administer, alice, _, add, switch, close = manual.blocks[:9]
     (context.folder / "admin.properties").write_text(admin)
     (context.folder / "alice.properties").write_text(alice)
     assert (done := manual.shell(certificates)).returncode == 0, done
