@@ -1,4 +1,4 @@
-"""Crash detection (docs/runbooks/lost-quorum.md#crash-detection) on real nodes."""
+"""Crash detection (docs/concepts/failures.md#crash-detection) on real nodes."""
 import json
 import time
 

@@ -1,4 +1,4 @@
-"""Elections after all replicas were killed (docs/runbooks/lost-quorum.md#which-replica-leads), on real nodes."""
+"""Elections after all replicas were killed (docs/runbooks/unclean-stop.md), on real nodes."""
 import os
 
 from compat.replication.quorum_acks import awaited, produce, quorum_topic

@@ -84,7 +84,7 @@ class Sweep:
         return False
 
     def _recover(self, originals):
-        """As docs/runbooks/lost-quorum.md says. Returns the outcome."""
+        """As docs/runbooks/failed-disk.md says. Returns the outcome."""
         if self._returns():
             return "the node leads"
         put(self.node.data, originals)

@@ -1,4 +1,4 @@
-"""A process crash keeps a broker's standing, and any doubt does not (docs/runbooks/lost-quorum.md#crash-or-power-loss)."""
+"""A process crash keeps a broker's standing, and any doubt does not (docs/runbooks/unclean-stop.md)."""
 import os
 import shutil
 
@@ -158,7 +158,7 @@ def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
 
 @case()
 def an_unclean_election_is_previewed_without_the_admin_port(context):
-    """Follows docs/runbooks/lost-quorum.md#partition-without-a-leader. Broker 3 has the best log that is left, and it has lost half."""
+    """Follows docs/runbooks/offline-partition.md. Broker 3 has the best log that is left, and it has lost half."""
     cluster = Cluster(context, ["moldau"] * 3, overrides={"moldau.admin.listener": "none", "replica.high.watermark.checkpoint.interval.ms": "100"})
     first, second, third = cluster.start().brokers.values()
     topic = context.topic()

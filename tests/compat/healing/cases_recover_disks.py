@@ -1,4 +1,4 @@
-"""docs/runbooks/lost-quorum.md: replaced disks, a damaged checkpoint, and the copy of a whole cluster."""
+"""docs/runbooks/failed-disk.md: replaced disks, a damaged checkpoint, and the copy of a whole cluster."""
 import shutil
 
 from harness import rdkafka

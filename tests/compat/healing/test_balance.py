@@ -1,4 +1,4 @@
-"""Balancing by load: docs/operate/scale.md and docs/operate/healing.md."""
+"""Balancing by load: docs/operate/reassign.md and docs/operate/healing.md."""
 import concurrent.futures
 import json
 

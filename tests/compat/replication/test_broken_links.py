@@ -1,4 +1,4 @@
-"""Links that are cut while all nodes run, with default timeouts (docs/runbooks/lost-quorum.md#degraded-brokers)."""
+"""Links that are cut while all nodes run, with default timeouts (docs/concepts/failures.md#degraded-brokers)."""
 import concurrent.futures
 
 import pytest

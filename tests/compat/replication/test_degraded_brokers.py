@@ -1,4 +1,4 @@
-"""Brokers that send heartbeats but cannot work (docs/runbooks/lost-quorum.md#degraded-brokers)."""
+"""Brokers that send heartbeats but cannot work (docs/concepts/failures.md#degraded-brokers)."""
 import contextlib
 
 import pytest

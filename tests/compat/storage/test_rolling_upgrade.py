@@ -1,4 +1,4 @@
-"""docs/operate/upgrade.md: a cluster goes from a release to this program and back, node by node."""
+"""docs/operate/restart.md: a cluster goes from a release to this program and back, node by node."""
 import pytest
 from compat.copies.records import PATIENCE_S
 from compat.copies.workload import PROPERTIES, Workload
