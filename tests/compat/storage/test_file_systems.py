@@ -158,7 +158,7 @@ def test_producers_can_fill_the_disk_up_to_its_reserve(context, kind):
         batches += 1
     assert error == STORAGE_ERROR
     assert batches * len(data) > 0.7 * free
-    assert batches * len(data) < 0.9 * free or kind == "btrfs"  # see docs/reference/limits.md
+    assert batches * len(data) < 0.9 * free or kind == "btrfs"  # see docs/reference/known-problems.md
     moldau_json(node, "topic trim t --before end")
     append(node, "t", data)
     node.stop()
