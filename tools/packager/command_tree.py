@@ -16,6 +16,12 @@ class Option:
 
 
 @dataclasses.dataclass(frozen=True)
+class Example:
+    purpose: str
+    line: str  # for a POSIX shell
+
+
+@dataclasses.dataclass(frozen=True)
 class Command:
     path: tuple[str, ...]  # moldau, topic, create
     description: str
@@ -23,6 +29,7 @@ class Command:
     positionals: list[Option]
     options: list[Option]
     subcommands: list["Command"]
+    examples: list[Example]
     help_text: str
 
     @property
@@ -40,8 +47,11 @@ def read_commands(program: pathlib.Path, path: tuple[str, ...] = ("moldau",), de
     usage = re.search(r"^Usage: (.*)$", text, re.MULTILINE)
     if not usage:
         raise SystemExit(f"{' '.join(path)} --help has no line that begins with 'Usage:'")
-    command = Command(path, description or " ".join(text[:usage.start()].split()), usage[1], [], [], [], text)
+    command = Command(path, description or " ".join(text[:usage.start()].split()), usage[1], [], [], [], [], text)
     for heading, body in re.findall(r"^(\S.*):\n((?:  .*\n)+)", text[usage.end():], re.MULTILINE):
+        if heading == "Examples":
+            command.examples.extend(Example(*pair) for pair in re.findall(r"^  # (.*)\n  (.*)$", body, re.MULTILINE))
+            continue
         for term, explanation in _entries(body):
             if term.startswith("-"):
                 command.options.append(_option(term, explanation))

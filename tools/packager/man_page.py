@@ -14,6 +14,8 @@ def _section(command: Command) -> list[str]:
     for option in command.positionals + command.options:
         if "--help" not in option.names:
             lines += [".TP", _term(option), _escape(option.description)]
+    for example in [] if command.subcommands else command.examples:
+        lines += [".PP", f"{_escape(example.purpose)}:", ".RS", ".EX", _escape(example.line), ".EE", ".RE"]
     return lines
 
 

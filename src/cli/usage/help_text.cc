@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "cli/usage/examples.h"
+
 namespace moldau::cli {
 namespace {
 
@@ -78,6 +80,8 @@ std::string help_text(std::string_view path, const CommandSyntax& command) {
   for (const bool common : {false, true})
     for (const CommandSyntax::Option& option : command.options)
       if (option.common == common) add(common ? kCommonOptions : "Options", option_entry(option));
+  for (const UsageExample& example : examples_of(path))
+    add("Examples", fmt::format("  # {}\n  {}\n", example.purpose, example.line));
   std::string text = fmt::format("{}\n\n{}\n", command.description, usage_line(path, command));
   for (const Section& section : sections) text += fmt::format("\n{}:\n{}", section.heading, section.entries);
   return text;

@@ -61,8 +61,8 @@ TEST(Aliases, LeaveValuesAndArgumentsAlone) {
 
 TEST(HelpText, WrapsDescriptionsAndEndsWithCommonOptions) {
   const std::string indent(32, ' ');
-  EXPECT_EQ(help_text("moldau topic list", sample_program().subcommands[0].subcommands[0]),
-            "list things\n\nUsage: moldau topic list [OPTIONS] [TOPIC...]\n\n"
+  EXPECT_EQ(help_text("moldau thing list", sample_program().subcommands[0].subcommands[0]),
+            "list things\n\nUsage: moldau thing list [OPTIONS] [TOPIC...]\n\n"
             "Arguments:\n  TOPIC                         topic names\n\n"
             "Options:\n  -e                            " +
                 std::string(66, 'x') + "\n" + indent +
