@@ -1,4 +1,4 @@
-"""Checks that relative Markdown links, their anchors, and the manual's paths named anywhere in the tree exist."""
+"""Checks that relative Markdown links, their anchors, and the manual's paths and anchors named anywhere in the tree exist."""
 import os
 import pathlib
 import re
@@ -13,7 +13,11 @@ HEADING = re.compile(r"#{1,6} +(.*)")
 URL = re.compile(r"[a-z][a-z0-9+.-]*://\S+")
 SCHEME = re.compile(r"[a-z][a-z0-9+.-]*:")
 # Not a folder of that name inside another path, such as a package's files. "../" may precede it.
-DOCS_PATH = re.compile(r"(?<![\w-])(?<![\w}-]/)docs/[\w./-]*")
+DOCS_PATH = re.compile(r"(?<![\w-])(?<![\w}-]/)(docs/[\w./-]*)(#[\w-]*)?")
+# The console could link to a published copy of a page: after an address, or after a variable that holds one.
+ADDRESS_OF_MANUAL = re.compile(r"(?:[a-z]+://[^\s\"'`]*?|\})/(?=docs/[^\s\"'`]*\.md)")
+CONSOLE = "console/src/"
+PROGRAM = ("src/", CONSOLE)
 
 
 def text_files(root: pathlib.Path) -> Iterator[tuple[pathlib.Path, str]]:
@@ -63,18 +67,36 @@ def broken_links(page: pathlib.Path, text: str) -> Iterator[tuple[int, str]]:
                 yield number, f"the link {link} names no heading of {target.name}"
 
 
-def missing_paths(root: pathlib.Path, text: str) -> Iterator[tuple[int, str]]:
+def problem_of_path(root: pathlib.Path, name: str, fragment: str, in_program: bool) -> str | None:
+    target = root / name
+    if not target.exists():
+        return f"{name} does not exist"
+    # This is how a path looks that is completed at run time or in the next string literal.
+    if in_program and target.is_dir():
+        return f"{name} is a folder; write the page's whole path in one string, so that it can be checked"
+    if fragment and target.suffix == ".md" and fragment[1:] not in anchors(target.read_text()):
+        return f"{name}{fragment} names no heading of {target.name}"
+    return None
+
+
+def broken_paths(root: pathlib.Path, path: pathlib.Path, text: str) -> Iterator[tuple[int, str]]:
     if "docs/" not in text:
         return
+    source = path.relative_to(root).as_posix()
+    is_page = path.suffix == ".md"
     for number, line in enumerate(text.splitlines(), 1):
-        for match in DOCS_PATH.findall(URL.sub("", line)):
-            if not (root / (name := match.rstrip("."))).exists():
-                yield number, f"{name} does not exist"
+        if is_page:
+            line = LINK.sub("]", line)  # broken_links() checks these
+        elif source.startswith(CONSOLE):
+            line = ADDRESS_OF_MANUAL.sub(" ", line)
+        for name, fragment in DOCS_PATH.findall(URL.sub("", line)):
+            if problem := problem_of_path(root, name.rstrip("."), fragment, source.startswith(PROGRAM) and not is_page):
+                yield number, problem
 
 
 def check_links(root: pathlib.Path) -> list[str]:
     findings = []
     for path, text in text_files(root):
-        problems = [*missing_paths(root, text), *(broken_links(path, text) if path.suffix == ".md" else ())]
+        problems = [*broken_paths(root, path, text), *(broken_links(path, text) if path.suffix == ".md" else ())]
         findings += [f"{path.relative_to(root)}:{number}: {problem}" for number, problem in problems]
     return findings
