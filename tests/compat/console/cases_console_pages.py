@@ -1,9 +1,8 @@
 """The console's pages in headless Chromium, against three nodes.
 
-MOLDAU_SCREENSHOTS=DIR saves a picture of each page there, in both themes. MOLDAU_REWRITE=1 renews the README's picture.
+MOLDAU_SCREENSHOTS=DIR saves a picture of each page there, in both themes.
 """
 import json
-import os
 import re
 
 from compat.console.pages import MARKUP, button, console_of, expect_forbidden, fill, follow, picture, region, submit, three_nodes, type_and_enter
@@ -40,8 +39,6 @@ def console_shows_a_placeholder_being_filled(context):
         expect(region(page, "Health")).to_contain_text("under-replicated")
         expect(region(page, "Health").get_by_role("heading")).to_have_text(f"Broker {killed} is down.")
         picture(page, "overview-unhealthy")
-        if os.environ.get("MOLDAU_REWRITE"):
-            page.screenshot(path=ROOT / "docs/operate/console.png")
 
         follow(page, "Topics")
         button(page, "Create topic").click()
