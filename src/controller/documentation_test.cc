@@ -5,6 +5,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "controller/election/decision.h"
 #include "controller/partition/leader_selectors.h"
 #include "controller/partition/partition_states.h"
 #include "controller/partition/replica_states.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr const char* kPath = MOLDAU_TESTDATA "/../../../docs/internals/controller.md";
 constexpr const char* kPages[] = {kPath, MOLDAU_TESTDATA "/../../../docs/internals/controller-crashes.md",
+                                  MOLDAU_TESTDATA "/../../../docs/internals/elections.md",
                                   MOLDAU_TESTDATA "/../../../tests/REQUIREMENTS.md"};
 
 std::string row(std::initializer_list<std::string_view> cells) {
@@ -43,7 +45,26 @@ std::string transitions(const Table& table) {
   return text + diagram(table);
 }
 
+std::string election_waits(std::initializer_list<ElectionConsent> consents) {
+  // In the order of ElectionRule::Limit.
+  constexpr std::string_view kLimits[] = {"no limit", "the session timeout", "the recovery timeout",
+                                          "ten recovery timeouts",
+                                          "a session timeout after the two limits above"};
+  std::string text =
+      row({"row", "when", "the election waits for", "at most"}) + row({"---", "---", "---", "---"});
+  int number = 0;
+  for (const ElectionConsent consent : consents)
+    for (const ElectionRule& rule : election_rules(consent))
+      text += row({consent == ElectionConsent::kNone ? std::to_string(++number)
+                                                     : std::string(1, "abcdefgh"[number++]),
+                   rule.when, rule.waits_for, kLimits[static_cast<size_t>(rule.limit)]});
+  return text;
+}
+
 std::string table(const std::string& name) {
+  if (name == "election waits") return election_waits({ElectionConsent::kNone});
+  if (name == "election waits with consent")
+    return election_waits({ElectionConsent::kConfigured, ElectionConsent::kRequested});
   if (name == "partitions") return transitions(kPartitionTransitions);
   if (name == "replicas") return transitions(kReplicaTransitions);
   std::string text;

@@ -6,6 +6,7 @@
 #include "base/simulation_hooks.h"
 #include "controller/configs/topic_configs.h"
 #include "controller/election/election_from_logs.h"
+#include "controller/election/election_reports.h"
 
 namespace moldau {
 namespace {
@@ -122,8 +123,8 @@ bool is_ahead_of_reports(const ControllerView& view, const ElectLeadersRequest& 
   if (static_cast<Kind>(request.election_type) != Kind::kUnclean) return false;
   const auto lacks_report = [&](const TopicPartition& which) {
     const PartitionRegistration* p = view.image.partition(which);
-    return p && !p->has_leader() && compares_logs(view.image, *p) &&
-           UncleanRecovery(view, which, *p).awaits_active_broker();
+    return p && !p->has_leader() &&
+           std::ranges::any_of(collect_reports(view, which, *p).replicas, &ReplicaReport::is_report_due);
   };
   if (!request.topic_partitions) return std::ranges::any_of(view.index.leaderless(), lacks_report);
   return std::ranges::any_of(*request.topic_partitions, [&](const auto& named) {

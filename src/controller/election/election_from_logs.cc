@@ -1,174 +1,105 @@
 #include "controller/election/election_from_logs.h"
 
-#include <algorithm>
-
 #include "base/simulation_hooks.h"
 #include "controller/configs/topic_configs.h"
-#include "controller/election/clean_election.h"
-#include "controller/election/log_end_election.h"
+#include "controller/election/decision.h"
 #include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
-
-using Consent = UncleanRecovery::Consent;
 
 template <class Test>
 ReplicaList replicas_where(const PartitionRegistration& partition, const Test& test) {
   return partition.replicas.where([&](int32_t id) { return id >= 0 && test(BrokerId(id)); });
 }
 
-class ElectionFromLogs {
- public:
-  ElectionFromLogs(const ControllerView& view, PartitionChanges& changes, const TopicImage& topic,
-                   PartitionId index, Consent consent, Instant now)
-      : view_(view),
-        changes_(changes),
-        topic_(topic),
-        which_{topic.id, index},
-        consent_(consent),
-        now_(now) {}
-
-  bool run() {
-    const bool settles = elects_from_logs(view_.image, partition());
-    if (settles) evict_unproven();
-    const std::optional<Elected> winner = settles ? winner_by_all_logs() : winner_with_other_releases();
-    const ReplicaList dissenting = winner && settles ? dissenters(winner->leader) : ReplicaList();
-    if (winner && settles && !winner->unclean) evict_differing(winner->leader, dissenting);
-    // Also without a winner: the selectors may find a leader now, if the partition has stopped comparing logs, or a broker has
-    // stopped leaving.
-    PartitionTarget target = new_target();
-    target.election = consent_ == Consent::kNone ? Election::kOnline : Election::kUnclean;
-    target.winner = winner;
-    if (winner) add_directory(winner->leader, target);
-    if (winner && settles) add_conflicts(*winner, dissenting, target);
-    changes_.apply(topic_, target);
-    return partition().has_leader();
+// Takes the replicas out of the ISR and the ELR, as after an unclean stop of their brokers. True if one was there.
+template <class Test>
+bool evict(PartitionChanges& changes, const TopicImage& topic, PartitionId index,
+           const ElectionReports& reports, const Test& test) {
+  bool evicted = false;
+  for (const ReplicaReport& replica : reports.replicas) {
+    const PartitionRegistration& p = *changes.find(topic, index);
+    if (!p.is_clean_member(replica.id) || !test(replica)) continue;
+    PartitionTarget target = changes.target(topic, index, p);
+    target.isr = p.isr.without(replica.id);
+    target.unclean_shutdown = replica.id;
+    changes.apply(topic, target);
+    evicted = true;
   }
+  return evicted;
+}
 
- private:
-  const PartitionRegistration& partition() const { return *changes_.find(topic_, which_.partition); }
-  PartitionTarget new_target() const { return changes_.target(topic_, which_.partition, partition()); }
-  const ReportedLog* log_of(BrokerId id) const {
-    const auto* report = view_.log_ends ? view_.log_ends->find(view_.image, which_, id) : nullptr;
-    return report ? &report->log : nullptr;
-  }
+// The replicas with committed records that the winner lacks. The reports do not show every divergence, so a follower
+// that has contradicted the winner itself stays in conflict.
+ReplicaList in_conflict_with(BrokerId winner, const PartitionRegistration& p,
+                             const ElectionReports& reports) {
+  return replicas_where(p, [&](BrokerId id) {
+    const ReportedLog* log = reports.log_of(id);
+    if (id == winner) return false;
+    if (p.in_conflict.contains(id) && (!log || winner == p.last_leader)) return true;
+    return log && !reports.log_of(winner)->keeps(*log);
+  });
+}
 
-  // As after an unclean stop of its broker.
-  void evict(BrokerId id) {
-    if (!partition().is_clean_member(id)) return;
-    PartitionTarget target = new_target();
-    target.isr = partition().isr.without(id);
-    target.unclean_shutdown = id;
-    changes_.apply(topic_, target);
-  }
+// Without consent, the replicas in conflict keep their records. With consent, they may truncate them.
+void add_conflicts(const ReplicaList& in_conflict, bool consents, PartitionTarget& target) {
+  const PartitionRegistration& p = target.partition;
+  const Elected winner = *target.winner;
+  if (!in_conflict.empty()) reached<"an election leaves a replica in conflict">();
+  target.in_conflict = consents ? ReplicaList() : in_conflict;
+  target.may_truncate = replicas_where(p, [&](BrokerId id) {
+    return id != winner.leader &&
+           (p.may_truncate.contains(id) || (consents && (winner.unclean || in_conflict.contains(id))));
+  });
+}
 
-  // A log in a directory with another id can win no clean election. It must not block the others once all have reported,
-  // unless a high watermark shows that the former directory has more.
-  void evict_unproven() {
-    const std::vector<ComparedReplica> replicas = compare_replicas(view_, which_, partition());
-    Offset end(0);
-    for (const ComparedReplica& replica : replicas)
-      if (replica.report) end = std::max(end, replica.log().end);
-    const bool has_all =
-        std::ranges::all_of(replicas, [&](const auto& r) { return r.report && r.log().committed <= end; });
-    for (const ComparedReplica& replica : replicas)
-      if (replica.refuted || (has_all && !replica.kept_log)) evict(replica.id);
-  }
-
-  // A member that is not in line with the winner must not be elected later.
-  void evict_differing(BrokerId winner, const ReplicaList& dissenting) {
-    const ReportedLog& best = *log_of(winner);
-    for (const int32_t number : partition().replicas.to_vector()) {
-      const BrokerId id(number);
-      const ReportedLog* log = id == winner ? nullptr : log_of(id);
-      const bool lacks_records = log && (partition().slack > 0 ? log->contradicts(best) : !log->keeps(best));
-      if (lacks_records || dissenting.contains(id)) evict(id);
-    }
-  }
-
-  std::optional<Elected> winner_by_all_logs() const {
-    const PartitionTarget target = new_target();
-    const CleanElection election(view_, which_, partition(), target.avoided());
-    if (!election.candidate()) return unclean_winner(true);
-    const Elected clean{election.candidate()->id, false};
-    const auto awaited = election.awaited(now_);
-    if (awaited.empty()) return clean;
-    // The configuration may end the wait for absent replicas. That is no reason to take their records when they return.
-    const std::optional<Elected> unclean = unclean_winner(true);
-    const bool only_ends_wait = consent_ == Consent::kConfigured && unclean &&
-                                unclean->leader == clean.leader && partition().in_conflict.empty() &&
-                                std::ranges::none_of(awaited, [](const auto* r) { return r->report; });
-    return only_ends_wait ? clean : unclean;
-  }
-
-  // The selectors elect the replicas that are known to be complete, unless the partition has slack.
-  std::optional<Elected> winner_with_other_releases() const {
-    const bool compares = compares_logs(view_.image, partition());
-    if (!partition().awaits_log_ends()) return unclean_winner(compares);
-    const LogEndElection election(view_, which_, partition());
-    if (compares) return election.clean_winner() ? election.clean_winner() : unclean_winner(true);
-    const auto first = view_.log_ends ? view_.log_ends->first_report(which_) : std::nullopt;
-    const bool waited =
-        election.expects_no_more_reports() || (first && now_ - *first >= view_.options.session_timeout);
-    const bool forced = consent_ == Consent::kRequested || (consent_ == Consent::kConfigured && waited);
-    const std::optional<Elected> winner = forced ? election.forced_winner() : election.winner();
-    return winner ? winner : unclean_winner(false);
-  }
-
-  // Only a request starts a partition again without any log: its disks may just not be mounted.
-  std::optional<Elected> unclean_winner(bool compares) const {
-    const UncleanRecovery recovery(view_, which_, partition());
-    const ComparedReplica* winner = compares ? recovery.winner(consent_, now_) : nullptr;
-    const auto may_win = [&](const ComparedReplica& r) { return r.electable && (compares || r.kept_log); };
-    if (!winner && consent_ == Consent::kRequested && std::ranges::none_of(recovery.replicas(), may_win))
-      winner = recovery.without_log();
-    return winner ? std::optional(Elected{winner->id, true}) : std::nullopt;
-  }
-
-  // The reports do not show every divergence. So a follower that has accused the winner itself stays in conflict.
-  ReplicaList dissenters(BrokerId winner) const {
-    const PartitionRegistration& p = partition();
-    return replicas_where(p, [&](BrokerId id) {
-      const ReportedLog* log = log_of(id);
-      if (id == winner) return false;
-      if (p.in_conflict.contains(id) && (!log || winner == p.last_leader)) return true;
-      return log && !log_of(winner)->keeps(*log);
-    });
-  }
-
-  void add_directory(BrokerId winner, PartitionTarget& target) const {
-    if (!view_.image.broker(winner)->has_online_dir(partition().directory_of(winner)))
-      target.directory = {winner, default_directory(view_.image, winner)};
-  }
-
-  void add_conflicts(const Elected& winner, const ReplicaList& dissenting, PartitionTarget& target) const {
-    const PartitionRegistration& p = target.partition;
-    const bool consents = consent_ != Consent::kNone;
-    if (!dissenting.empty()) reached<"an election leaves a replica in conflict">();
-    target.in_conflict = consents ? ReplicaList() : dissenting;
-    target.may_truncate = replicas_where(p, [&](BrokerId id) {
-      return id != winner.leader &&
-             (p.may_truncate.contains(id) || (consents && (winner.unclean || dissenting.contains(id))));
-    });
-  }
-
-  const ControllerView& view_;
-  PartitionChanges& changes_;
-  const TopicImage& topic_;
-  TopicPartition which_;
-  Consent consent_;
-  Instant now_;
-};
+ElectionConsent consent_of(const ControllerView& view, const TopicImage& topic, bool requested) {
+  if (requested) return ElectionConsent::kRequested;
+  return unclean_election_enabled(view.image, topic.name, view.options) ? ElectionConsent::kConfigured
+                                                                        : ElectionConsent::kNone;
+}
 
 }  // namespace
 
 bool elect_from_logs(const ControllerView& view, PartitionChanges& changes, const TopicImage& topic,
                      PartitionId index, bool requested, Instant now) {
-  Consent consent = requested ? Consent::kRequested : Consent::kNone;
-  if (!requested && unclean_election_enabled(view.image, topic.name, view.options))
-    consent = Consent::kConfigured;
-  return ElectionFromLogs(view, changes, topic, index, consent, now).run();
+  const auto partition = [&]() -> const PartitionRegistration& { return *changes.find(topic, index); };
+  ElectionReports reports = collect_reports(view, {topic.id, index}, partition(), now);
+  // Reports are not stored. The metadata must show a refuted member even if no leader is elected now.
+  if (evict(changes, topic, index, reports, [](const ReplicaReport& r) { return r.refuted; })) {
+    if (partition().has_leader()) return true;  // beside an older broker, the selectors may have elected one
+    reports = collect_reports(view, {topic.id, index}, partition(), now);
+  }
+  const ElectionConsent consent = consent_of(view, topic, requested);
+  const ElectionDecision decision = decide(reports, consent, now);
+  const bool settles = decision.elects() && elects_from_logs(view.image, partition());
+  const ReplicaList in_conflict =
+      settles ? in_conflict_with(decision.best, partition(), reports) : ReplicaList();
+  // A member that has another directory, or lacks committed records of the winner, must not win a later election.
+  evict(changes, topic, index, reports, [&](const ReplicaReport& r) {
+    if (!decision.elects()) return false;
+    if (r.log && !r.kept_log) return true;
+    if (!settles || decision.unclean || r.id == decision.best) return false;
+    const ReportedLog& best = *reports.log_of(decision.best);
+    return in_conflict.contains(r.id) ||
+           (r.log && (reports.slack > 0 ? r.log->contradicts(best) : !r.log->keeps(best)));
+  });
+
+  // Also without a winner: the selectors may find a leader now, if the partition has stopped comparing logs, or a broker has
+  // stopped leaving.
+  PartitionTarget target = changes.target(topic, index, partition());
+  target.election = consent == ElectionConsent::kNone ? Election::kOnline : Election::kUnclean;
+  if (decision.elects()) {
+    if (decision.unclean) reached<"unclean recovery">();
+    if (!partition().is_member(decision.best)) reached<"an election takes a replica that is no member">();
+    target.winner = Elected{decision.best, decision.unclean};
+    if (!view.image.broker(decision.best)->has_online_dir(partition().directory_of(decision.best)))
+      target.directory = {decision.best, default_directory(view.image, decision.best)};
+  }
+  if (settles) add_conflicts(in_conflict, consent != ElectionConsent::kNone, target);
+  changes.apply(topic, target);
+  return partition().has_leader();
 }
 
 void depose_on_conflict(const ControllerView& view, PartitionChanges& changes, const TopicImage& topic,

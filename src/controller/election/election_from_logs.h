@@ -5,7 +5,6 @@
 //   consent to lose  a replica enters `may_truncate` only by an unclean election that was requested or configured
 //   conflicts end    a replica deposes no leader again after the logs were compared, unless another leader is elected
 #pragma once
-#include "controller/election/unclean_recovery.h"
 #include "controller/partition/partition_changes.h"
 
 namespace moldau {

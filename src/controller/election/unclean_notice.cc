@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "controller/election/unclean_recovery.h"
 #include "controller/partition/partition_changes.h"
+#include "controller/state/log_end_reports.h"
 
 namespace moldau {
 
@@ -22,16 +22,17 @@ std::string describe_unclean_election(const ControllerView& view, const TopicIma
                                  after.leader.value, topic.name, partition.value);
   const bool compares = !before.has_leader() && compares_logs(view.image, before);
   if (!compares && !before.awaits_log_ends()) return line;
-  const UncleanRecovery recovery(view, {topic.id, partition}, before);
-  for (const UncleanRecovery::Replica& replica : recovery.replicas()) {
-    if (!compares && !replica.member) continue;
-    if (!replica.report) {
-      line += fmt::format("; broker {} did not report", replica.id.value);
+  // This runs during replay, when the image lacks the topic, so it cannot use collect_reports().
+  for (const int32_t number : before.replicas.raw()) {
+    const BrokerId id(number);
+    if (!before.is_member(id) && !(compares && view.image.broker(id))) continue;
+    const auto* report = view.log_ends ? view.log_ends->find(view.image, {topic.id, partition}, id) : nullptr;
+    if (!report) {
+      line += fmt::format("; broker {} did not report", number);
       continue;
     }
-    const ReportedLog& log = replica.report->log;
-    line += fmt::format("; broker {} reported log end {}", replica.id.value, log.end.value);
-    if (!log.epochs.empty()) line += fmt::format(" in epoch {}", log.last_epoch().value);
+    line += fmt::format("; broker {} reported log end {}", number, report->log.end.value);
+    if (!report->log.epochs.empty()) line += fmt::format(" in epoch {}", report->log.last_epoch().value);
   }
   return line;
 }

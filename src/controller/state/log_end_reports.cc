@@ -10,13 +10,19 @@ namespace {
 
 constexpr size_t kMaxEpochsKept = 16;
 
+ReportedLog::Status status_of(const protocol::BrokerHeartbeatRequest::LogEnd& report) {
+  using enum ReportedLog::Status;
+  if (report.missing) return kReplacement;
+  if (report.committed > report.log_end) return kShort;
+  return report.unconfirmed ? kUnverified : kComplete;
+}
+
 ReportedLog log_of(const protocol::BrokerHeartbeatRequest::LogEnd& report) {
   ReportedLog log{.end = Offset(report.log_end),
                   .committed = Offset(report.committed),
                   .start = Offset(report.log_start),
                   .uncommitted = std::clamp<int64_t>(report.uncommitted, 0, report.log_end),
-                  .unconfirmed = report.unconfirmed,
-                  .missing = report.missing};
+                  .status = status_of(report)};
   for (const auto& entry : std::span(report.epochs).last(std::min(report.epochs.size(), kMaxEpochsKept)))
     log.epochs.push_back({LeaderEpoch(entry.epoch), Offset(entry.start)});
   return log;
@@ -94,12 +100,6 @@ const LogEndReports::Report* LogEndReports::find(const ClusterImage& image, cons
   if (round == rounds_.end() || !broker) return nullptr;
   const auto report = std::ranges::find(round->second.reports, replica, &Report::broker);
   return report == round->second.reports.end() || report->broker_epoch != broker->epoch ? nullptr : &*report;
-}
-
-std::optional<Offset> LogEndReports::log_end(const ClusterImage& image, const TopicPartition& which,
-                                             BrokerId member) const {
-  const Report* report = find(image, which, member);
-  return report ? std::optional(report->log.end) : std::nullopt;
 }
 
 std::optional<Instant> LogEndReports::first_report(const TopicPartition& which) const {

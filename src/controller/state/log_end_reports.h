@@ -32,8 +32,6 @@ class LogEndReports {
 
   // The report of the replica's registered incarnation since the partition lost its leader.
   const Report* find(const ClusterImage& image, const TopicPartition& which, BrokerId replica) const;
-  std::optional<Offset> log_end(const ClusterImage& image, const TopicPartition& which,
-                                BrokerId member) const;
   // When the first of those reports arrived.
   std::optional<Instant> first_report(const TopicPartition& which) const;
 

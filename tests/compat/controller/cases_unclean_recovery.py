@@ -11,10 +11,10 @@ from harness.waiting import wait_until
 RECORDS = 10
 
 
-def killed_cluster(context, quorum):
+def killed_cluster(context, quorum, recovery_timeout_ms):
     """Broker 1 led last, and every broker had all records and had checkpointed them as committed."""
     cluster = Cluster(context, ["moldau"] * 3, formatted=False, properties={"replica.high.watermark.checkpoint.interval.ms": "100"})
-    cluster.controller.properties["unclean.recovery.timeout.ms"] = "0"
+    cluster.controller.properties["unclean.recovery.timeout.ms"] = str(recovery_timeout_ms)
     cluster.start()
     topic = quorum_topic(context, cluster) if quorum else context.topic()
     if not quorum:
@@ -33,7 +33,7 @@ def killed_cluster(context, quorum):
 
 
 def only_complete_log_returns_last(context, quorum):
-    cluster, topic = killed_cluster(context, quorum)
+    cluster, topic = killed_cluster(context, quorum, recovery_timeout_ms=600_000)
     for number in (1, 2):
         segment = cluster.brokers[number].data / f"{topic}-0" / f"{0:020}.log"
         os.truncate(segment, segment.stat().st_size // 2)
@@ -59,7 +59,7 @@ def a_quorum_topic_waits_for_the_only_complete_log(context):
 
 @case()
 def the_wait_for_an_absent_replica_ends_if_nothing_is_known_to_be_missing(context):
-    cluster, topic = killed_cluster(context, quorum=False)
+    cluster, topic = killed_cluster(context, quorum=False, recovery_timeout_ms=0)
     for number in (1, 2):
         cluster.brokers[number].start()
     cluster.wait_for(topic, lambda p: sorted(p["isr_nodes"]) == [1, 2], "a leader and its follower")

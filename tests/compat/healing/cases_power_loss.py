@@ -1,13 +1,15 @@
 """Synced replicas stay eligible after a power loss (docs/concepts/durability.md). The simulator covers the loss of unsynced bytes."""
+import os
 import shutil
 
 from compat.healing.power_loss import SYNCED, lose_power, wait_until_listed
 from compat.replication.quorum_acks import produce, start, wait_for_slack
 from harness import rdkafka
 from harness.admin_port import metrics
-from harness.cases import case
+from harness.cases import Context, case
 from harness.cluster import Cluster
 from harness.topics import alter_configs, create
+from harness.waiting import wait_until
 
 UNCLEAN_ELECTIONS = "kafka_controller_controllerstats_uncleanleaderelections_total"
 
@@ -79,3 +81,28 @@ def a_synced_replica_is_unclean_in_a_restored_directory(context):
         shutil.copytree(shutil.copytree(broker.data, broker.folder / "copy"), broker.data, dirs_exist_ok=True)
 
     expect_unclean_election_after(restore, *synced_pair(context))
+
+
+@case()
+def a_power_loss_does_not_wait_for_a_broker_that_left_the_isr_long_ago(context: Context) -> None:
+    """Brokers 1 and 2 return with logs that end below their checkpointed high watermarks. Broker 3 stays down."""
+    cluster = Cluster(context, ["moldau"] * 3, formatted=False, properties={"replica.high.watermark.checkpoint.interval.ms": "100"})
+    cluster.controller.properties["unclean.recovery.timeout.ms"] = "1000"
+    topic = context.topic()
+    create(cluster.start(), topic, [1, 2, 3], configs={"min.insync.replicas": "2"})
+    first, second, dead = cluster.brokers.values()
+    dead.kill9()
+    cluster.in_sync(topic, 2)
+    for _ in range(10):
+        assert produce(first, topic)["error_code"] == 0
+    checkpoints = [broker.data / "replication-offset-checkpoint" for broker in (first, second)]
+    wait_until(lambda: all(path.exists() and f"{topic} 0 10" in path.read_text() for path in checkpoints), 30, "the checkpoints")
+
+    lose_power(first, second)
+    for broker, kept in ((first, 4), (second, 6)):
+        segment = broker.data / f"{topic}-0" / f"{0:020}.log"
+        os.truncate(segment, segment.stat().st_size // 10 * kept)
+        broker.start()
+    state = cluster.wait_for(topic, lambda p: sorted(p["isr_nodes"]) == [1, 2], "a leader and its follower")
+    assert state[0]["leader_id"] == 2
+    assert produce(second, topic)["base_offset"] == 6
