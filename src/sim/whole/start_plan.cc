@@ -33,17 +33,12 @@ void draw_disk(StartNode& node, const std::string& mixture, Prng& prng) {
 
 bool StartPlan::must_start() const {
   std::set<std::string> clusters, of_voters;
-  bool all_formatted = true, own_levels = true;
   for (const StartNode& node : nodes) {
-    const bool has_id = node.is_formatted && !node.cluster.empty();
-    all_formatted = all_formatted && has_id;
-    own_levels = own_levels && node.own_level;
-    if (!has_id) continue;
+    if (!node.is_formatted || node.cluster.empty()) continue;
     clusters.insert(node.cluster);
     if (node.controller && (!dynamic || node.id == 1)) of_voters.insert(node.cluster);
   }
-  if (clusters.size() > 1 || clusters != of_voters) return false;  // one that is made up would be another one
-  return all_formatted || own_levels;
+  return clusters.size() <= 1 && clusters == of_voters;  // one that is made up would be another one
 }
 
 std::string StartPlan::text() const {

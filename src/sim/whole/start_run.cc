@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "base/assert.h"
 #include "log/state/checkpoint_files.h"
@@ -38,7 +39,7 @@ constexpr std::pair<const char*, const char*> kTold[] = {
     {"votes only after every other voter", "a fresh voter waited for the others"},
     {"belongs to cluster", "a node of another cluster was refused"},
     {"was formatted for cluster", "two voters disagreed"},
-    {"format this node with it", "the log doesn't have the id"},
+    {"at the quorum's leader, and wrote it", "the log doesn't have the id"},
     {"no response from", "a voter said whom it misses"},
     {"but meta.properties is still there", "a voter lost only its metadata log"},
 };
@@ -135,6 +136,8 @@ class StartRun {
   std::vector<std::unique_ptr<Node>> nodes_;
   std::map<SimNode*, Node*> by_machine_;
   std::string id_in_log_;
+  std::set<std::string> ids_of_leaders_;  // with which they were formatted
+  std::string id_from_leader_;            // the first that a node took, because the log has none
   int64_t events_ = 0;
   bool healing_ = false;
   Node* intact_ = nullptr;  // has all that is committed, and nobody else may: it must not lose its disk
@@ -214,6 +217,8 @@ void StartRun::look(SimNode& machine) {
   const bool is_settled =
       inside.raft && (inside.raft->quorum().voters().ids().size() > 1 || inside.raft->settled());
   if (is_settled) quorum_.look(number, incarnation, *inside.raft, world_.now());
+  if (inside.raft && inside.raft->quorum().role() == Quorum::Role::kLeader && node.given.is_formatted)
+    ids_of_leaders_.insert(node.given.cluster);
   if (!inside.follower) return;
   if (images_.look(number, incarnation, *inside.follower)) quorum_.committed(images_.newest()->end());
   const ImageReplay& replay = inside.follower->replay();
@@ -237,7 +242,9 @@ void StartRun::check_directories(Node& node) {
   if (had_id && id != node.given.cluster)
     report_.violate("changed id", fmt::format("node {}: formatted for {}, and its directories have '{}'",
                                               node.given.id, node.given.cluster, id));
-  if (!had_id && !id.empty() && id != id_in_log_)
+  if (had_id || id.empty()) return;
+  if (id_in_log_.empty() && id_from_leader_.empty() && ids_of_leaders_.contains(id)) id_from_leader_ = id;
+  if (id != (id_from_leader_.empty() ? id_in_log_ : id_from_leader_))
     report_.violate("early id", fmt::format("node {}: its directories have {}, the metadata log has '{}'",
                                             node.given.id, id, id_in_log_));
 }

@@ -4,7 +4,8 @@
 // A function of its seed. (KIP-1262)
 //
 //   one id       no two ids in the metadata log, on whatever node, whenever
-//   early id     a node that nobody had formatted has an id in its directories that was in no committed log
+//   early id     a node that nobody had formatted has an id in its directories that was in no committed log. At Kafka's
+//                levels, where the log has no id, all such nodes must take the same one from a leader
 //   changed id   a formatted node's directories have another id than they were formatted with
 //   stays out    a node that doesn't run in the end gives no reason with a way out
 //   liveness     everything fits together, and some node doesn't run 120 s after all has healed
