@@ -34,7 +34,7 @@ function(moldau_target_name folder out)
 endfunction()
 
 # With their subfolders.
-set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health server client registry cli console cmd)
+set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health mirror_driver server client registry cli console cmd)
 set(WARM_FOLDERS admin config controller coordinator mirror object_store raft tiered share/letters security/audit security/sasl security/tls
     api/admin api/audit api/cluster api/groups api/security api/share_state api/transactions
     log/load log/manifest log/node_state log/removed log/repair log/retention log/tier

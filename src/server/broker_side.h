@@ -17,7 +17,7 @@
 #include "coordinator/share/driver/share_coordinator.h"
 #include "coordinator/share/driver/state_client.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
-#include "mirror/driver/mirrors.h"
+#include "mirror_driver/mirrors.h"
 #include "net/brokers/link_watch.h"
 #include "raft/metadata/broker_lifecycle_driver.h"
 #include "raft/metadata/former_replicas.h"

@@ -1,6 +1,6 @@
 // MirrorLane: the mirrors on one data lane. While it has partitions, it publishes their progress four times a second. Owner: the lane.
 #pragma once
-#include "mirror/driver/lane_copies.h"
+#include "mirror_driver/lane_copies.h"
 
 namespace moldau::mirror {
 

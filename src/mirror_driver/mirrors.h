@@ -2,8 +2,8 @@
 // progress. Nothing here waits for a lane or a source. Owner: the control lane.
 #pragma once
 #include "metadata/cluster_delta.h"
-#include "mirror/driver/poll_context.h"
 #include "mirror/progress.h"
+#include "mirror_driver/poll_context.h"
 #include "ports/metrics.h"
 
 namespace moldau {

@@ -1,4 +1,4 @@
-#include "mirror/driver/topic_round.h"
+#include "mirror_driver/topic_round.h"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // LaneCopies: the partitions of one mirror that this broker leads on one lane. It gives each to the fetcher for its leader in the source.
 // Owner: the lane.
 #pragma once
-#include "mirror/driver/source_fetcher.h"
-#include "mirror/source/source_client.h"
+#include "mirror_driver/source/source_client.h"
+#include "mirror_driver/source_fetcher.h"
 
 namespace moldau::mirror {
 

@@ -1,4 +1,4 @@
-#include "mirror/driver/offset_round.h"
+#include "mirror_driver/offset_round.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "mirror/source/source_client.h"
+#include "mirror_driver/source/source_client.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "mirror/driver/source_poll.h"
+#include "mirror_driver/source_poll.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 // The round that reports the source's new topics, partitions and configurations.
 // The two unfenced brokers with the lowest ids run it, so that one bad link or file holds nothing up.
 #pragma once
-#include "mirror/driver/source_poll.h"
+#include "mirror_driver/source_poll.h"
 
 namespace moldau::mirror {
 

@@ -1,8 +1,8 @@
 // What the polls of one mirror's source work with. Owner: the control lane.
 #pragma once
 #include "mirror/settings.h"
-#include "mirror/source/source_client.h"
 #include "mirror/topic_mark.h"
+#include "mirror_driver/source/source_client.h"
 #include "net/brokers/broker_link.h"
 #include "ports/controller.h"
 #include "ports/mirrors.h"

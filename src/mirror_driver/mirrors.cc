@@ -1,10 +1,10 @@
-#include "mirror/driver/mirrors.h"
+#include "mirror_driver/mirrors.h"
 
 #include "metadata/topic_names.h"
 #include "mirror/description.h"
-#include "mirror/driver/mirror_lane.h"
-#include "mirror/driver/offset_round.h"
-#include "mirror/driver/topic_round.h"
+#include "mirror_driver/mirror_lane.h"
+#include "mirror_driver/offset_round.h"
+#include "mirror_driver/topic_round.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau::mirror {

@@ -1,6 +1,6 @@
 // The round that copies the committed offsets of the groups that this broker coordinates.
 #pragma once
-#include "mirror/driver/source_poll.h"
+#include "mirror_driver/source_poll.h"
 
 namespace moldau::mirror {
 

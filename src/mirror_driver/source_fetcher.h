@@ -6,8 +6,8 @@
 #pragma once
 #include <set>
 
-#include "mirror/driver/partition_copy.h"
-#include "mirror/source/source_link.h"
+#include "mirror_driver/partition_copy.h"
+#include "mirror_driver/source/source_link.h"
 #include "protocol/messages/fetch.h"
 #include "replication/replica_fetch_session.h"
 

@@ -1,4 +1,4 @@
-#include "mirror/driver/mirror_lane.h"
+#include "mirror_driver/mirror_lane.h"
 
 namespace moldau::mirror {
 

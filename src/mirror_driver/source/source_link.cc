@@ -1,4 +1,4 @@
-#include "mirror/source/source_link.h"
+#include "mirror_driver/source/source_link.h"
 
 #include <fmt/format.h>
 

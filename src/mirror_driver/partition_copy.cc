@@ -1,8 +1,8 @@
-#include "mirror/driver/partition_copy.h"
+#include "mirror_driver/partition_copy.h"
 
 #include <fmt/format.h>
 
-#include "mirror/source/source_link.h"
+#include "mirror_driver/source/source_link.h"
 
 namespace moldau::mirror {
 namespace {

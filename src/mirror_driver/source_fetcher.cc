@@ -1,4 +1,4 @@
-#include "mirror/driver/source_fetcher.h"
+#include "mirror_driver/source_fetcher.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "mirror/driver/lane_copies.h"
+#include "mirror_driver/lane_copies.h"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // SourcePoll: repeats one kind of round against a mirror's source. Owner: the control lane.
 #pragma once
-#include "mirror/driver/poll_context.h"
+#include "mirror_driver/poll_context.h"
 
 namespace moldau::mirror {
 

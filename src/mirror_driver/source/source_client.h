@@ -1,7 +1,7 @@
 // SourceClient: finds the brokers of a mirror's source. It reads the file NAME.properties again for each new connection to them, so no
 // secret is stored elsewhere, and a new password needs no command. Owner: one lane.
 #pragma once
-#include "mirror/source/source_link.h"
+#include "mirror_driver/source/source_link.h"
 
 namespace moldau::mirror {
 
