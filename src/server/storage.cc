@@ -170,10 +170,11 @@ Status check_only_copy(io::FileSystem& files, const NodeOptions& options, const 
   if (!lost) return {};
   TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
   if (stored.has_records) return {};
-  return invalid_config(raft_directory(options.metadata_log_dir) +
-                        " is missing or empty, and no other voter has a copy. Restore it with moldau quorum "
-                        "recover or moldau metadata restore (docs/runbooks/lost-quorum.md). To start an empty "
-                        "cluster instead, move the partition directories out of log.dirs");
+  return invalid_config(
+      raft_directory(options.metadata_log_dir) +
+      " is missing or empty, and no other voter has a copy. Restore it with moldau quorum "
+      "recover or moldau metadata restore (docs/runbooks/lost-quorum.md). To start an empty "
+      "cluster instead, move the partition directories out of log.dirs");
 }
 
 // The default of metadata.log.dir changes with the order of log.dirs. Voters without their logs would found an empty cluster.

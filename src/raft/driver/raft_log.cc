@@ -203,16 +203,17 @@ void RaftLog::refuse_leader(const std::string& evidence) {
   const EpochLeader leader = core_.quorum.leader();
   core_.fault(
       {ErrorCode::kKafkaStorageError,
-       fmt::format("refusing to follow controller {0}, the leader of epoch {1}: this node's metadata log is "
-                   "committed up to offset {2} (epoch {3}), but {4}. That controller, or one that "
-                   "elected it, may have started with an empty or outdated disk. If it is the only "
-                   "controller and its disk still exists, start it with that disk. Otherwise move "
-                   "__cluster_metadata-0 away on that controller and on every node that follows it, and run "
-                   "moldau quorum recover with this node's copy "
-                   "(docs/runbooks/lost-quorum.md). Only if the leader's metadata is the right one, move {5} out "
-                   "of its log directory and start this node again",
-                   leader.leader.value, leader.epoch.value, committed_end_.end.offset.value,
-                   committed_end_.end.epoch.value, evidence, directory_)});
+       fmt::format(
+           "refusing to follow controller {0}, the leader of epoch {1}: this node's metadata log is "
+           "committed up to offset {2} (epoch {3}), but {4}. That controller, or one that "
+           "elected it, may have started with an empty or outdated disk. If it is the only "
+           "controller and its disk still exists, start it with that disk. Otherwise move "
+           "__cluster_metadata-0 away on that controller and on every node that follows it, and run "
+           "moldau quorum recover with this node's copy "
+           "(docs/runbooks/lost-quorum.md). Only if the leader's metadata is the right one, move {5} out "
+           "of its log directory and start this node again",
+           leader.leader.value, leader.epoch.value, committed_end_.end.offset.value,
+           committed_end_.end.epoch.value, evidence, directory_)});
 }
 
 std::optional<Buffer> RaftLog::take_appended(Offset base) {
