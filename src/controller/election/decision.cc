@@ -107,39 +107,41 @@ bool has_not_reported(const Reports&, const LogRanking& ranking, const Replica& 
 }
 
 constexpr ElectionRule kWithoutConsent[] = {
-    {ElectionWait::kConflict, "A replica is complete, but another one contradicts it.",
+    {ElectionWait::kConflict, Limit::kNone, "A replica is complete, but another one contradicts it.",
      "a clean member that has deposed the last leader, or a reported log that more replicas agree with",
-     Limit::kNone, contradicts_complete_log},
-    {ElectionWait::kVerification, "A replica is complete, but not verified.", "all replicas",
-     Limit::kRecovery, may_verify},
-    {ElectionWait::kRunningBroker,
+     contradicts_complete_log},
+    {ElectionWait::kVerification, Limit::kRecovery, "A replica is complete, but not verified.",
+     "all replicas", may_verify},
+    {ElectionWait::kRunningBroker, Limit::kSession,
      "A replica is complete, and slack + 1 running replicas of the ISR do not vouch for it.",
-     "active brokers, and starting brokers with a conflict or a better log", Limit::kSession, may_beat_claim},
-    {ElectionWait::kCleanMember, "No replica is complete, but more than slack members are clean.",
-     "the clean members", Limit::kNone, may_allow_clean_election},
-    {ElectionWait::kMissingDisk, "No replica is complete, and every full copy may be on a missing disk.",
-     "those disks", Limit::kNone, may_have_only_copy_on_missing_disk},
-    {ElectionWait::kOnlyCopy,
+     "active brokers, and starting brokers with a conflict or a better log", may_beat_claim},
+    {ElectionWait::kCleanMember, Limit::kNone,
+     "No replica is complete, but more than slack members are clean.", "the clean members",
+     may_allow_clean_election},
+    {ElectionWait::kMissingDisk, Limit::kNone,
+     "No replica is complete, and every full copy may be on a missing disk.", "those disks",
+     may_have_only_copy_on_missing_disk},
+    {ElectionWait::kOnlyCopy, Limit::kNone,
      "No replica is complete, and an absent replica may have the only copy of a record.", "that replica",
-     Limit::kNone, may_have_only_copy},
-    {ElectionWait::kStartingBroker, "No replica is complete, and a broker is loading its logs.",
-     "that broker", Limit::kTenRecoveries, is_loading_logs},
-    {ElectionWait::kAnyReplica, "No replica is complete.", "all replicas", Limit::kRecovery,
+     may_have_only_copy},
+    {ElectionWait::kStartingBroker, Limit::kTenRecoveries,
+     "No replica is complete, and a broker is loading its logs.", "that broker", is_loading_logs},
+    {ElectionWait::kAnyReplica, Limit::kRecovery, "No replica is complete.", "all replicas",
      has_not_reported},
 };
 
 constexpr std::string_view kSetting = "`unclean.leader.election.enable` is set.";
 constexpr ElectionRule kWithSetting[] = {
-    {ElectionWait::kAnyReplica, kSetting, "all replicas", Limit::kSession, may_be_better},
-    {ElectionWait::kStartingBroker, kSetting, "brokers that are loading their logs", Limit::kRecovery,
+    {ElectionWait::kAnyReplica, Limit::kSession, kSetting, "all replicas", may_be_better},
+    {ElectionWait::kStartingBroker, Limit::kRecovery, kSetting, "brokers that are loading their logs",
      is_starting},
     // A broker that has become active just before the other limits still needs a heartbeat for its report.
-    {ElectionWait::kRunningBroker, kSetting, "active brokers", Limit::kSessionAfterBoth, is_report_due},
+    {ElectionWait::kRunningBroker, Limit::kSessionAfterBoth, kSetting, "active brokers", is_report_due},
 };
 
 constexpr ElectionRule kOnRequest[] = {
-    {ElectionWait::kRunningBroker, "An operator requests an unclean election.", "active brokers",
-     Limit::kSession, is_report_due},
+    {ElectionWait::kRunningBroker, Limit::kSession, "An operator requests an unclean election.",
+     "active brokers", is_report_due},
 };
 
 bool has_passed(Limit limit, Duration waited, const Reports& reports) {

@@ -52,8 +52,8 @@ struct ElectionRule {
   enum class Limit : uint8_t { kNone, kSession, kRecovery, kTenRecoveries, kSessionAfterBoth };
 
   ElectionWait wait;
-  std::string_view when, waits_for;
   Limit limit;
+  std::string_view when, waits_for;
   bool (*awaits)(const ElectionReports&, const LogRanking&, const ReplicaReport&);
 };
 

@@ -3,6 +3,7 @@
 #include "base/simulation_hooks.h"
 #include "controller/configs/topic_configs.h"
 #include "controller/election/decision.h"
+#include "controller/state/log_end_reports.h"
 #include "metadata/safety_version.h"
 
 namespace moldau {
