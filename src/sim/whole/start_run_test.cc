@@ -77,7 +77,7 @@ TEST(StartPlan, what_must_start) {
   EXPECT_TRUE(plan({empty, empty}));
   EXPECT_TRUE(plan({x, empty}));
   EXPECT_TRUE(plan({former, former}));
-  EXPECT_FALSE(plan({former, empty})) << "the log doesn't have the id";
+  EXPECT_TRUE(plan({former, empty})) << "the leader states the id";
   EXPECT_FALSE(plan({x, y}));
   EXPECT_FALSE(plan({empty, broker})) << "the voters make another one up";
   EXPECT_TRUE(plan({x, broker}));
