@@ -11,7 +11,7 @@
 namespace moldau::sim {
 namespace {
 
-constexpr uint64_t kStartSeeds = 150;
+constexpr uint64_t kStartSeeds = 250;
 
 // What these seeds must reach.
 constexpr const char* kMustBeMetAtStarts[] = {
