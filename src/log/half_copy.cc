@@ -15,7 +15,7 @@ io::IoStatus mark_as_half_copied(io::FileSystem& files, const std::string& direc
   return file.apply(
       [](LogManifest& manifest) {
         LogDamage damage = LogDamage::from_rows(manifest.state.damage);
-        damage.set_replaces_missing_log(true);
+        damage.lower_status(LogStatus::kReplacement);
         manifest.state.damage = damage.rows();
       },
       ManifestWrite::kRequired);

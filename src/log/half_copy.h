@@ -6,7 +6,7 @@
 
 namespace moldau {
 
-// Blocking. Durably sets LogDamage::replaces_missing_log() for a log that is not loaded.
+// Blocking. Durably gives a log that is not loaded the status kReplacement.
 io::IoStatus mark_as_half_copied(io::FileSystem& files, const std::string& directory);
 
 }  // namespace moldau

@@ -5,86 +5,65 @@
 namespace moldau {
 namespace {
 
-AssignmentContinuity::Standing being_added(int32_t leader_epoch, int32_t partition_epoch) {
-  return {LeaderEpoch(leader_epoch), PartitionEpoch(partition_epoch), true, false};
-}
-
-TEST(AssignmentContinuity, ALogFoundAtTheStartIsInDoubtUntilItIsInSync) {
-  AssignmentContinuity continuity;
-  continuity.observe(being_added(1, 2));
-  EXPECT_TRUE(continuity.in_doubt());
-  continuity.observe({LeaderEpoch(1), PartitionEpoch(3), false, false});
-  EXPECT_TRUE(continuity.in_doubt());
-  continuity.observe({LeaderEpoch(1), PartitionEpoch(4), true, true});
-  EXPECT_FALSE(continuity.in_doubt());
-}
-
-TEST(AssignmentContinuity, OnlySkippedStatesWithANewLeaderEpochRaiseDoubt) {
-  AssignmentContinuity continuity;
-  continuity.observe(being_added(1, 2));
-  continuity.on_empty_log();
-  continuity.observe(being_added(2, 3));
-  continuity.observe(being_added(2, 9));
-  EXPECT_FALSE(continuity.in_doubt());
-  continuity.observe(being_added(3, 11));
-  EXPECT_TRUE(continuity.in_doubt());
-}
-
-TEST(AssignmentContinuity, TheTailIsRemovedOnlyBeforeTheFirstFetch) {
-  AssignmentContinuity continuity;
-  continuity.observe(being_added(1, 2));
-  EXPECT_TRUE(continuity.take_unchecked_tail());
-  continuity.observe(being_added(1, 5));
-  EXPECT_FALSE(continuity.has_unchecked_tail());
-}
-
-TEST(AssignmentContinuity, AReplicaThatMerelyLagsIsNotInDoubt) {
-  AssignmentContinuity continuity;
-  continuity.observe({LeaderEpoch(5), PartitionEpoch(20), false, false});
-  EXPECT_FALSE(continuity.in_doubt());
-}
-
-TEST(AssignmentContinuity, ARollbackOfTheMetadataMayHaveUndoneARemoval) {
-  AssignmentContinuity continuity;
-  continuity.observe({LeaderEpoch(5), PartitionEpoch(20)});
-  continuity.on_empty_log();
-  EXPECT_FALSE(continuity.predates_rollback(LeaderEpoch(3)));
-  const LeaderEpoch recovered(kEpochsPerHistory + 2);
-  continuity.observe({recovered, PartitionEpoch(kEpochsPerHistory)});
-  EXPECT_TRUE(continuity.predates_rollback(LeaderEpoch(5)));
-  EXPECT_FALSE(continuity.predates_rollback(recovered));
-  EXPECT_TRUE(continuity.may_be_outdated());
-  continuity.on_empty_log();
-  continuity.observe({recovered, PartitionEpoch(kEpochsPerHistory + 1)});
-  EXPECT_FALSE(continuity.may_be_outdated()) << "it copies the log only once";
-}
-
-TEST(AssignmentContinuity, AMemberThatLacksCommittedRecordsMayBeOutdated) {
-  AssignmentContinuity continuity;
-  continuity.observe({.member = true, .clean_member = true});
-  EXPECT_TRUE(continuity.may_be_outdated()) << "a stop before the first fetch must keep the doubt";
-  for (const int end : {50, 49}) {
-    continuity.on_response({LeaderEpoch(1), Offset(50), {Offset(end), LeaderEpoch(0)}, {}});
-    EXPECT_EQ(continuity.may_be_outdated(), end < 50);
+struct Continuity : testing::Test, AssignmentContinuity {
+  static Standing being_added(int32_t leader_epoch, int32_t partition_epoch) {
+    return {LeaderEpoch(leader_epoch), PartitionEpoch(partition_epoch), true, false};
   }
+  static OffsetAndEpoch at(int64_t offset, int32_t epoch) { return {Offset(offset), LeaderEpoch(epoch)}; }
+
+  Fetch behind{at(50, 9), at(10, 5), at(20, 5)};
+  Fetch empty{.leader = at(50, 9), .own_end = at(0, -1), .first_batch = at(20, 5), .is_empty = true};
+};
+
+TEST_F(Continuity, OnlySkippedStatesWithANewLeaderEpochMayHideARemoval) {
+  EXPECT_TRUE(observe(being_added(1, 2)));
+  EXPECT_TRUE(may_cross_gap(empty));
+  EXPECT_FALSE(observe(being_added(2, 3)));
+  EXPECT_FALSE(observe(being_added(2, 9)));
+  EXPECT_TRUE(may_cross_gap(behind));
+  EXPECT_TRUE(observe(being_added(3, 11)));
+  EXPECT_FALSE(may_cross_gap(behind));
 }
 
-TEST(AssignmentContinuity, OnlyGapsSinceTheFirstFetchOfAnEpochAreSafe) {
-  AssignmentContinuity continuity;
-  const auto at = [](int64_t offset, int32_t epoch) {
-    return OffsetAndEpoch{Offset(offset), LeaderEpoch(epoch)};
-  };
-  const auto is_safe = [&](OffsetAndEpoch leader, OffsetAndEpoch own_end, OffsetAndEpoch first_batch) {
-    const AssignmentContinuity::Response response{leader.epoch, leader.offset, own_end, first_batch};
-    continuity.on_response(response);
-    return continuity.has_watched(response);
-  };
-  EXPECT_FALSE(is_safe(at(10, 2), at(9, 2), at(12, 2)));
-  EXPECT_TRUE(is_safe(at(20, 2), at(10, 2), at(12, 2)));  // a quorum has committed without this replica
-  EXPECT_FALSE(is_safe(at(30, 3), at(20, 2), at(20, 3)));
-  EXPECT_FALSE(is_safe(at(30, 3), at(30, 2), at(32, 2)));
-  EXPECT_FALSE(is_safe(at(40, 3), at(30, 2), at(32, 3)));
-  EXPECT_TRUE(is_safe(at(40, 3), at(30, 2), at(30, 3)));
+TEST_F(Continuity, TheTailIsRemovedOnlyBeforeTheFirstFetch) {
+  observe(being_added(1, 2));
+  EXPECT_TRUE(take_unchecked_tail());
+  observe(being_added(1, 5));
+  EXPECT_FALSE(has_unchecked_tail());
+}
+
+TEST_F(Continuity, ACompleteReplicaThatMerelyLagsCrossesGaps) {
+  EXPECT_FALSE(observe({LeaderEpoch(9), PartitionEpoch(20)}));
+  EXPECT_FALSE(may_cross_gap(behind));
+  behind.is_complete = true;
+  EXPECT_TRUE(may_cross_gap(behind));
+}
+
+TEST_F(Continuity, ARollbackOfTheMetadataMayHaveUndoneARemoval) {
+  behind.is_complete = true;
+  observe({LeaderEpoch(5), PartitionEpoch(20)});
+  EXPECT_TRUE(may_cross_gap(empty));
+  const LeaderEpoch recovered(kEpochsPerHistory + 2);
+  observe({recovered, PartitionEpoch(kEpochsPerHistory)});
+  EXPECT_FALSE(may_cross_gap(behind));
+  EXPECT_TRUE(may_cross_gap(empty));
+  observe({recovered, PartitionEpoch(kEpochsPerHistory + 1)});
+  EXPECT_TRUE(may_cross_gap(behind)) << "it copies the log only once";
+}
+
+TEST_F(Continuity, AMemberThatLacksCommittedRecordsMayBeAnOldCopy) {
+  observe({.member = true, .clean_member = true});
+  for (const int end : {50, 49}) EXPECT_EQ(may_cross_gap({at(50, 1), at(end, 0), at(60, 0)}), end == 50);
+}
+
+TEST_F(Continuity, OnlyGapsSinceTheFirstFetchOfAnEpochAreSafe) {
+  EXPECT_FALSE(may_cross_gap({at(10, 2), at(9, 2), at(12, 2)}));
+  EXPECT_TRUE(
+      may_cross_gap({at(20, 2), at(10, 2), at(12, 2)}));  // a quorum has committed without this replica
+  EXPECT_FALSE(may_cross_gap({at(30, 3), at(20, 2), at(20, 3)}));
+  EXPECT_FALSE(may_cross_gap({at(30, 3), at(30, 2), at(32, 2)}));
+  EXPECT_FALSE(may_cross_gap({at(40, 3), at(30, 2), at(32, 3)}));
+  EXPECT_TRUE(may_cross_gap({at(40, 3), at(30, 2), at(30, 3)}));
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ namespace {
 
 PartitionDefence restarted_leader() {
   PartitionDefence defence;
-  defence.on_start({.completeness = Completeness::kComplete}, Offset(10));
+  defence.on_start(Offset(10));
   defence.observe(ConflictStanding::kDefends, true, true);
   return defence;
 }
@@ -36,32 +36,14 @@ TEST(Defence, DamagedOrCompactedRecordsAreKeptButNotDefended) {
   }
 }
 
-TEST(Defence, ARefusedClaimMakesALogOldUntilItIsInSync) {
-  PartitionDefence defence;
-  defence.on_start({.completeness = Completeness::kComplete}, Offset(10));
-  EXPECT_TRUE(defence.is_current(true));
-  EXPECT_FALSE(defence.is_current(false));
-  defence.observe(ConflictStanding::kDefends, true, false);
-  EXPECT_TRUE(defence.is_current(false));
-}
-
-TEST(Defence, ALostHighWatermarkIsReportedUntilTheReplicaIsInSync) {
-  PartitionDefence defence;
-  defence.on_start({.completeness = Completeness::kIncomplete, .committed = Offset(100)}, Offset(40));
-  defence.observe(ConflictStanding::kDefends, false, false);
-  EXPECT_EQ(defence.known_committed(Offset(40)), Offset(100));
-  defence.observe(ConflictStanding::kDefends, true, false);
-  EXPECT_EQ(defence.known_committed(Offset(40)), Offset(40));
-}
-
-TEST(Defence, AnAccusedLeaderIsInDoubtForOneEpoch) {
+TEST(Defence, ALeaderIsAccusedForOneEpoch) {
   PartitionDefence defence = restarted_leader();
   EXPECT_TRUE(defence.on_diverging(LeaderEpoch(3), Offset(20), {.defends = true}));
   EXPECT_FALSE(defence.on_diverging(LeaderEpoch(3), Offset(20), {.defends = true}));
-  EXPECT_TRUE(defence.is_doubted(LeaderEpoch(3)));
-  EXPECT_FALSE(defence.is_doubted(LeaderEpoch(4)));
+  EXPECT_TRUE(defence.is_accused(LeaderEpoch(3)));
+  EXPECT_FALSE(defence.is_accused(LeaderEpoch(4)));
   defence.observe(ConflictStanding::kUnsupported, true, true);  // no controller would end the epoch
-  EXPECT_FALSE(defence.is_doubted(LeaderEpoch(3)));
+  EXPECT_FALSE(defence.is_accused(LeaderEpoch(3)));
 }
 
 TEST(Defence, ALeaderYieldsToALongerLogOnceAndOnlyBeforeItAppends) {

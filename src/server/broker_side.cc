@@ -189,7 +189,6 @@ void BrokerSide::build_partitions() {
     host.on_no_room = [this](const TopicPartition& id, const Error& error) {
       home_.post([this, id, error] { assignment_->on_no_room(id, error); });
     };
-    host.claim_accepted = false;  // until the response to the registration
     host.on_conflict = [this](const TopicPartition& id, LeaderEpoch epoch, BrokerId replica) {
       home_.post([this, id, epoch, replica] { assignment_->roles().on_conflict(id, epoch, replica); });
     };
@@ -326,8 +325,11 @@ void BrokerSide::build_lifecycle() {
     repairs_->add_to(heartbeat);
     return assignment_->roles().add_to(heartbeat);
   });
-  lifecycle_->on_registered(
-      [this](bool claim_refused) { assignment_->verdicts().on_registered(claim_refused); });
+  lifecycle_->on_registered([this](bool claim_refused) {
+    assignment_->verdicts().on_registered(claim_refused);
+    has_response_ = true;
+    if (first_image_) home_.post(std::exchange(first_image_, nullptr));
+  });
   parts_.disks.stalls().add_listener([this] {
     if (ready_) lifecycle_->heartbeat_soon();
   });
@@ -413,7 +415,7 @@ void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic,
   }
   const auto root = assignment_->root_of(id);
   if (!registration || !root || !registration->replicas.contains(options_.node_id) ||
-      assignment_->roles().superseded().contains(id))
+      assignment_->roles().stands_in_for_absent_disk(id))
     return reports_->forget(id);
   const Uuid own = directory_id(*root);
   if (registration->directory_of(options_.node_id) == own)
@@ -449,6 +451,12 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
                                                    options_.node_id.value)});
   if (!follows_) {
     if (!is_own) return done();
+    if (!has_response_) {  // whether the controller has accepted the claim decides the logs' statuses
+      first_image_ = [this, change, done = std::move(done)]() mutable {
+        if (!stopping_) apply(std::move(change), std::move(done));
+      };
+      return;
+    }
     follows_ = true;
     change.delta = std::make_shared<const ClusterDelta>(
         ClusterDelta::between(std::make_shared<const ClusterImage>(), *change.image));
@@ -488,7 +496,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
 // The logs are loaded now. A replica that has lost records would be elected with the unfencing, and the others cut theirs.
 void BrokerSide::get_ready(const ClusterImage& image) {
   std::map<TopicPartition, Uuid> lost;
-  for (const TopicPartition& id : assignment_->verdicts().incomplete()) {
+  for (const TopicPartition& id : assignment_->verdicts().unreported()) {
     const auto root = assignment_->root_of(id);
     if (image.metadata_version().directory_assignment) lost[id] = root ? directory_id(*root) : kLostDirectory;
   }
@@ -497,6 +505,7 @@ void BrokerSide::get_ready(const ClusterImage& image) {
     assignment_->verdicts().settle([this](bool refuted) {
       if (stopping_) return;
       if (refuted) {
+        assignment_->roles().on_claim_withdrawn();
         incarnation_ = runtime_.random().uuid();
         synced_->set_incarnation(incarnation_);
         lifecycle_->register_as_unclean(incarnation_);

@@ -151,8 +151,10 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<DirectoryReports> reports_;
   api::ProducerIdBlocks producer_ids_;
   std::unique_ptr<LogDirReader> log_dirs_;
-  Uuid incarnation_;      // of this process
-  bool follows_ = false;  // an image has this process: from then on changes are followed
+  Uuid incarnation_;           // of this process
+  bool has_response_ = false;  // to the registration
+  io::Task first_image_;       // waits for that response
+  bool follows_ = false;       // an image has this process: from then on changes are followed
   bool ready_ = false;
   bool stopping_ = false;
   BrokerEpoch own_epoch_{-1};  // of the last registration of this process that an image has shown

@@ -15,7 +15,8 @@ enum DamageRowKind : int64_t {
   kPresumedRow = 5,
   kHiddenEpochsRow = 6,
   kFirstSnapshotRow = 7,
-  kLostEndRow = 8,  // the log is unverified; with an offset above 0, it has also lost records
+  // With 0, the log is unverified. Otherwise it is short: of that high watermark, or of an unknown offset if kBeyondAnyOffset.
+  kStatusRow = 8,
   kReplacementRow = 9
 };
 
@@ -96,21 +97,17 @@ void LogDamage::set_lacks_first_snapshot(bool lacks) {
   changed();
 }
 
-void LogDamage::set_lost_end(Offset end) {
-  if (lost_end_ == end) return;
-  lost_end_ = end;
+void LogDamage::lower_status(LogStatus status, Offset lost_high_watermark) {
+  if (status <= status_ && lost_high_watermark <= lost_high_watermark_) return;
+  status_ = std::max(status_, status);
+  lost_high_watermark_ = std::max(lost_high_watermark_, lost_high_watermark);
   changed();
 }
 
-void LogDamage::set_replaces_missing_log(bool replaces) {
-  if (replaces_missing_log_ == replaces) return;
-  replaces_missing_log_ = replaces;
-  changed();
-}
-
-void LogDamage::set_unverified(bool unverified) {
-  if (is_unverified_ == unverified) return;
-  is_unverified_ = unverified;
+void LogDamage::set_complete() {
+  if (status_ == LogStatus::kComplete) return;
+  status_ = LogStatus::kComplete;
+  lost_high_watermark_ = Offset(0);
   changed();
 }
 
@@ -156,8 +153,12 @@ std::vector<DamageRow> LogDamage::rows() const {
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
   for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
-  if (is_unverified_ || lost_end_ > Offset(0)) rows.push_back({kLostEndRow, lost_end_.value, 0, 0});
-  if (replaces_missing_log_) rows.push_back({kReplacementRow, 0, 0, 0});
+  if (status_ == LogStatus::kUnverified) rows.push_back({kStatusRow, 0, 0, 0});
+  if (status_ >= LogStatus::kShort)
+    rows.push_back({kStatusRow,
+                    (lost_high_watermark_ > Offset(0) ? lost_high_watermark_ : kBeyondAnyOffset).value, 0,
+                    0});
+  if (status_ == LogStatus::kReplacement) rows.push_back({kReplacementRow, 0, 0, 0});
   return rows;
 }
 
@@ -173,8 +174,9 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
     if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
-    if (row[0] == kLostEndRow) damage.lost_end_ = at, damage.is_unverified_ = true;
-    if (row[0] == kReplacementRow) damage.replaces_missing_log_ = true;
+    if (row[0] == kStatusRow) damage.status_ = at > Offset(0) ? LogStatus::kShort : LogStatus::kUnverified;
+    if (row[0] == kStatusRow && at != kBeyondAnyOffset) damage.lost_high_watermark_ = at;
+    if (row[0] == kReplacementRow) damage.status_ = LogStatus::kReplacement;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "log/damage/log_status.h"
 
 namespace moldau {
 
@@ -74,16 +75,11 @@ class LogDamage {
   // A range ends here whose epochs recovery could not learn. If an epoch seems to end here too, it may have ended earlier.
   bool hides_epochs_before(Offset end) const { return hiding_ends_.contains(end); }
 
-  // Recovery has found synced records up to here missing at the log's end. It lasts until the controller knows; 0: none.
-  Offset lost_end() const { return lost_end_; }
-  void set_lost_end(Offset end);
-  // The log was created in the place of a missing one, and has not been in sync since. The former one may have more records.
-  bool replaces_missing_log() const { return replaces_missing_log_; }
-  void set_replaces_missing_log(bool replaces);
-  // A start could not prove the log complete, and it has not caught up with a leader since. It may be an old copy of the
-  // replica, which lacks tombstones that the others have compacted away.
-  bool is_unverified() const { return is_unverified_; }
-  void set_unverified(bool unverified);
+  LogStatus status() const { return status_; }
+  // The high watermark that the replica had known, if a start found the log to end below it; otherwise 0.
+  Offset lost_high_watermark() const { return lost_high_watermark_; }
+  void lower_status(LogStatus status, Offset lost_high_watermark = Offset(0));
+  void set_complete();
 
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
@@ -128,10 +124,9 @@ class LogDamage {
   std::optional<StateDoubt> doubt_;
   Offset log_start_{0};
   Offset presumed_end_{0};
-  Offset lost_end_{0};
+  LogStatus status_ = LogStatus::kComplete;
+  Offset lost_high_watermark_{0};
   bool lacks_first_snapshot_ = false;
-  bool replaces_missing_log_ = false;
-  bool is_unverified_ = false;
   std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;

@@ -135,7 +135,7 @@ void LogLoader::adopt_manifest(const Format3Files& older) {
   const LogManifest& manifest = listed_.manifest();
   log_.damage =
       LogDamage::from_rows(older.damage && !listed_.is_current() ? *older.damage : manifest.state.damage);
-  if (how_.replaces_missing_log) log_.damage.set_replaces_missing_log(true);
+  log_.damage.lower_status(how_.status);
   const Offset checkpoint = how_.recovery_point.value_or(Offset(0));
   const Offset limit = manifest.truncated ? manifest.end : older.truncating_to.value_or(kBeyondAnyOffset);
   known_end_ = std::max({std::min(checkpoint, limit), manifest.end, how_.journaled_end, how_.witnessed.end});
@@ -420,10 +420,6 @@ io::IoStatus LogLoader::finish() {
   if (log.segments.cleaned_to())
     log.segments.set_cleaned_to(
         std::min(*log.segments.cleaned_to(), log.segments.end()));  // what comes next is dirty
-  // Appends wait for the report of a lost end, so later records prove it even if the manifest lags.
-  if (listed_.is_current() && log.segments.end() > listed_.manifest().end &&
-      log.segments.end() >= how_.journaled_end)
-    log.damage.set_lost_end(Offset(0));
   log.epochs.truncate_from_end(log.segments.end());
   if (!listed_.is_current()) TRY(check_last_epochs());
   TRY(complete_epochs());

@@ -38,8 +38,8 @@ struct LogOpen {
   ManifestScope manifest_scope = ManifestScope::kEverything;
   // No other replica is known to have the last records. If they are lost, their offsets stay in the log as a damaged range.
   bool only_copy = false;
-  bool is_replicated = false;         // other replicas may follow its log start offset
-  bool replaces_missing_log = false;  // see LogDamage
+  bool is_replicated = false;               // other replicas may follow its log start offset
+  LogStatus status = LogStatus::kComplete;  // for a new log
 };
 
 }  // namespace moldau

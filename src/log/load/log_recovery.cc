@@ -381,8 +381,8 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
     tail->end = std::max(known_end_, damage_end);
     if (how_.only_copy && tail->end > tail->first)
       keep(*tail);
-    else if (const Offset synced = std::max(listed_.manifest().end, how_.journaled_end); synced > next)
-      log_.damage.set_lost_end(std::max(synced, log_.damage.lost_end()));
+    else if (std::max(listed_.manifest().end, how_.journaled_end) > next)
+      log_.damage.lower_status(LogStatus::kShort);
     if (end.valid_bytes < segment.size) end.problem = tail->reason;
   } else if (!stopped && next < durable_end) {
     TRY_ASSIGN(const bool hole, hole_after(index, next));

@@ -370,7 +370,7 @@ TEST_F(ManifestTest, ALostEndKeepsItsOffsetsUnlessAnotherReplicaHasIt) {
 
   for (int start = 0; start < 2; ++start) {  // the first may end before it has reported the loss
     ASSERT_TRUE(open());
-    EXPECT_EQ(std::pair(log->log_end(), log->damage().lost_end()), std::pair(Offset(40), Offset(60)));
+    EXPECT_EQ(std::pair(log->log_end(), log->damage().status()), std::pair(Offset(40), LogStatus::kShort));
     EXPECT_FALSE(log->damage().any());
     disk->power_loss(sim::Loss::kEverything);
   }

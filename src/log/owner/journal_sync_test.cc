@@ -336,7 +336,7 @@ TEST(JournalTest, ASegmentThatShrinksAfterTheReplayHasLostRecords) {
   ASSERT_TRUE((*image->open("/data/t-0/00000000000000000000.log", io::OpenMode::kReadWrite))
                   ->truncate(3 * std::ssize(b.replicas[0].batches[0])));
   const auto started = b.start(*image);
-  EXPECT_EQ(started->load(started->found().front(), b.how).value()->damage().lost_end(), Offset(5));
+  EXPECT_EQ(started->load(started->found().front(), b.how).value()->damage().status(), LogStatus::kShort);
 }
 
 TEST(JournalTest, CreationSurvivesAFailureOfEveryDiskCall) {

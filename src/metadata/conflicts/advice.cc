@@ -41,8 +41,8 @@ std::string describe_missing_log(std::string_view topic, PartitionId index, Brok
       unclean_election_command(topic, index));
 }
 
-std::string describe_superseded_log(std::string_view topic, PartitionId index, BrokerId broker,
-                                    const PartitionRegistration& partition) {
+std::string describe_outdated_log(std::string_view topic, PartitionId index, BrokerId broker,
+                                  const PartitionRegistration& partition) {
   return fmt::format(
       "{}-{} is offline: broker {} has a log, but may have a later one in a log directory that it lacks "
       "now. Restart the broker with that directory; it may lie under a mount point. {}To give the later "

@@ -13,7 +13,7 @@ std::string describe_conflict(std::string_view topic, PartitionId index,
                               const PartitionRegistration& partition);
 std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker,
                                  const PartitionRegistration& partition);
-std::string describe_superseded_log(std::string_view topic, PartitionId index, BrokerId broker,
-                                    const PartitionRegistration& partition);
+std::string describe_outdated_log(std::string_view topic, PartitionId index, BrokerId broker,
+                                  const PartitionRegistration& partition);
 
 }  // namespace moldau

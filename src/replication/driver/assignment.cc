@@ -55,7 +55,7 @@ Assignment::Assignment(Parts parts)
                 }),
       checkpoints_(p_.directories, p_.logger,
                    [this](size_t root, const Error& error) { fail_root(root, error); }),
-      writer_({p_.lane, p_.directories, p_.partitions, checkpoints_, table(), verdicts_.losses(), moves_,
+      writer_({p_.lane, p_.directories, p_.partitions, checkpoints_, table(), verdicts_.unreported(), moves_,
                [this](size_t root) { return unchecked_high_watermarks(root); }, [this] { remover_.hurry(); },
                [this](const TopicPartition& id) {
                  on_no_room(id, {ErrorCode::kKafkaStorageError,
@@ -91,14 +91,15 @@ std::vector<std::string> Assignment::stuck_replicas() const {
   constexpr size_t kMostNamed = 20;
   std::vector<TopicPartition> ids = table().in_state(LogState::kMissing);
   ids.insert(ids.begin(), roles_.defended().begin(), roles_.defended().end());
-  ids.insert(ids.end(), roles_.superseded().begin(), roles_.superseded().end());
+  for (const auto& [id, report] : roles_.log_ends().all())
+    if (roles_.stands_in_for_absent_disk(id)) ids.push_back(id);
   std::vector<std::string> messages;
   for (const TopicPartition& id : ids | std::views::take(kMostNamed)) {
     const PartitionRegistration* partition = replicas_.assigned(id);
     if (!partition) continue;
     const std::string& topic = table().log(id).topic;
-    if (roles_.superseded().contains(id))
-      messages.push_back(describe_superseded_log(topic, id.partition, p_.self, *partition));
+    if (roles_.stands_in_for_absent_disk(id))
+      messages.push_back(describe_outdated_log(topic, id.partition, p_.self, *partition));
     else if (table().hosted(id))
       messages.push_back(describe_conflict(topic, id.partition, *partition));
     else
@@ -126,7 +127,6 @@ void Assignment::apply(std::shared_ptr<const ClusterImage> image, std::shared_pt
 void Assignment::run(Change change) {
   replicas_.set_image(change.image);
   running_ = std::move(change);
-  verdicts_.losses().forget_if([&](const TopicPartition& id) { return !replicas_.assigned(id); });
   run_phase(Phase::kRemove, {});
 }
 
@@ -210,7 +210,6 @@ void Assignment::close(int64_t broker_epoch, DataDirectories::Done done) {
 void Assignment::idle() {
   if (running_ || replicas_.uses_names() || !log_closing_ || std::exchange(closed_, true)) return;
   log_closing_->keep_unloaded(opener_.found(), checkpoints_);
-  log_closing_->keep_losses(verdicts_.losses());
   for (size_t root = 0; root < p_.directories.roots(); ++root)
     log_closing_->keep_high_watermarks(root, unchecked_high_watermarks(root));
   const std::vector<TopicPartition> hosted = table().in_state(LogState::kHosted);
@@ -342,7 +341,12 @@ void Assignment::checkpoint_if_due(Step& step) {
     for (const auto& [id, future] : opener_.take_interrupted_moves()) moves_.restart(id, future);
   }
   const BrokerRegistration* own = replicas_.image().broker(p_.self);
-  if (own && !own->fenced && verdicts_.losses().on_reported()) due = true;  // A6
+  if (own && !own->fenced) {  // A6
+    for (const TopicPartition& id : verdicts_.take_reported()) {
+      if (table().hosted(id)) roles_.update(step, id, false);
+      due = true;
+    }
+  }
   if (due) checkpoint([hold = step.hold()]() mutable { hold.release(); });
 }
 

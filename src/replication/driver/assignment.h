@@ -27,7 +27,7 @@
 //   A5  partitions of a directory that failed are offline until the next start, and nothing touches the directory; while one
 //       couldn't be opened at the start, so is every partition without a log: it may lie there
 //
-//   A6  see LostRecords
+//   A6  a replica that has lost records takes no appends until the controller knows
 //
 //   A7  a phase that makes no progress for kStalledAfter is left to finish in the background, so that a stalled disk or lane holds
 //       up no image; A2 then holds later. A name whose directory is still being created or renamed is not given to another log.

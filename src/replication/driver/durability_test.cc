@@ -82,7 +82,7 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
     for (int start = 0; start < 4; ++start) {
       b.restart(Crash::kProcessKill);
       b.apply();
-      EXPECT_EQ(b.process().assignment().verdicts().incomplete().size(), 1u) << gone << ", start " << start;
+      EXPECT_EQ(b.process().assignment().verdicts().unreported().size(), 1u) << gone << ", start " << start;
       EXPECT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
       if (start == 1) b.checkpoint();
       if (start == 2) b.close();
@@ -90,9 +90,11 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
     b.add_broker(test::kSelf, false);
     b.apply();
     EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
+    b.close();
+    b.add_broker(test::kSelf, true);
     b.restart(Crash::kProcessKill);
     b.apply();
-    EXPECT_TRUE(b.process().assignment().verdicts().incomplete().empty());
+    EXPECT_TRUE(b.process().assignment().verdicts().unreported().empty());
   }
 }
 
@@ -150,7 +152,7 @@ TEST(Durability, a_stop_before_the_first_image_keeps_the_evidence_of_a_lost_log)
   b.close();
   b.restart(Crash::kProcessKill);
   b.apply();
-  EXPECT_EQ(b.process().assignment().verdicts().incomplete().size(), 1u);
+  EXPECT_EQ(b.process().assignment().verdicts().unreported().size(), 1u);
 }
 
 TEST(Durability, a_synced_replica_reports_only_a_log_end_that_survives_a_power_loss) {

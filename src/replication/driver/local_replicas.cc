@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "metadata/safety_version.h"
+
 namespace moldau {
 
 void LocalReplicas::set_image(std::shared_ptr<const ClusterImage> image) {
@@ -12,6 +14,14 @@ void LocalReplicas::set_image(std::shared_ptr<const ClusterImage> image) {
 const PartitionRegistration* LocalReplicas::assigned(const TopicPartition& id) const {
   const PartitionRegistration* partition = image_->partition(id);
   return partition && partition->replicas.contains(parts_.self) ? partition : nullptr;
+}
+
+bool LocalReplicas::depends_on_absent_disk(const TopicPartition& id) const {
+  const PartitionRegistration* partition = assigned(id);
+  if (!partition || partition->has_leader()) return false;
+  const Uuid directory = partition->directory_of(parts_.self);
+  return !directory.is_reserved() && !parts_.directories.root_of(directory) &&
+         keeps_missing_logs_offline(*image_, *partition);
 }
 
 const TopicOptions& LocalReplicas::options_of(const std::string& topic) {

@@ -54,6 +54,8 @@ class LocalReplicas {
   void set_image(std::shared_ptr<const ClusterImage> image);
   // Null unless the image gives the replica to this broker.
   const PartitionRegistration* assigned(const TopicPartition& id) const;
+  // The partition has no leader, and the metadata has this replica in a log directory that the broker lacks.
+  bool depends_on_absent_disk(const TopicPartition& id) const;
   const TopicOptions& options_of(const std::string& topic);
   PartitionLane& lane_of(const TopicPartition& id) const {
     return parts_.partitions.lane(parts_.partitions.lane_of(id));

@@ -27,6 +27,11 @@ void doubt_impossible_epoch(Log& log, LeaderEpoch current) {
   log.damage().suspect(start);
 }
 
+void apply_verdict(const ReplicaVerdict& verdict, Log& log) {
+  log.damage().lower_status(verdict.status,
+                            verdict.committed > log.log_end() ? verdict.committed : Offset(0));
+}
+
 std::string_view why_set_aside(const FoundLog& log, const Uuid& topic_id) {
   if (!log.topic_id) return "has no topic id in partition.metadata";
   return log.topic_id == topic_id ? "is a stale copy: the metadata has this replica in another log directory"
@@ -132,7 +137,6 @@ void LogOpener::place_one(Step& step, const TopicPartition& id, Batch& batch) {
   const size_t root = where.place.root;
   if (p_.directories.failed(root)) return parts_.host.lose(id);
   const bool late = state != LogState::kAbsent;
-  parts_.verdicts.losses().set_root(id, root);
   replicas_.set(id, action == LogAction::kQueue ? LogState::kQueued : LogState::kOpening, std::move(where));
   if (action == LogAction::kQueue)
     background_[root].queue.emplace(id, late);
@@ -329,7 +333,6 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
   LogOpen how = how_to_open(name.first);
   how.only_copy = replicas_.assigned(id) && has_only_copy(*replicas_.assigned(id), p_.self);
   how.is_replicated = replicas_.assigned(id) && replicas_.assigned(id)->replicas.size() > 1;
-  how.replaces_missing_log = partial_copy;
   how.progress = [cancelled = loads_cancelled_,
                   tell = loading_.begin(entry.log.name)](const RecoveryProgress& p) mutable {
     tell(p);
@@ -348,8 +351,9 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
         else
           verdicts_[id] = parts_.verdicts.judge(id, replicas_.table().log(id), {log->get(), partial_copy});
       }
-      host(*hold, id, std::move(*log));
-    } else if (!replicas_.is_closing() && p_.directories.may_heal(entry.root)) {
+      return store_loss(std::move(hold), id, std::move(*log));
+    }
+    if (!replicas_.is_closing() && p_.directories.may_heal(entry.root)) {
       p_.logger.limited(io::Level::kWarn, "log", log.error().message + "; will try again");
       return load_retries_.add(
           [this, hold = std::move(hold), id, entry, partial_copy]() mutable {
@@ -357,7 +361,8 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
             hold.release();
           },
           kRetryAfterShortageMs);
-    } else if (!replicas_.is_closing()) {
+    }
+    if (!replicas_.is_closing()) {
       parts_.host.lose(id);
       parts_.host.fail_root(entry.root, log.error());
     }
@@ -365,6 +370,24 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
     hold.release();
   };
   p_.directories.load(entry.root, entry.log, std::move(how), std::move(on_loaded));
+}
+
+// A checkpoint may be the only evidence of a loss, and is overwritten once the log is hosted. So the status must be durable first.
+// If the write fails, the log's next flush repeats it or fails the directory.
+void LogOpener::store_loss(StepHold hold, const TopicPartition& id, std::unique_ptr<Log> log) {
+  const auto verdict = verdicts_.find(id);
+  const bool is_lost = verdict != verdicts_.end() && verdict->second.status >= LogStatus::kShort;
+  if (verdict != verdicts_.end()) apply_verdict(verdict->second, *log);
+  const ManifestUpdate update = is_lost ? log->parts().manifest_update() : ManifestUpdate();
+  io::Task go_on = lifetime_.guard([this, hold = std::move(hold), id, log = std::move(log)]() mutable {
+    host(*hold, id, std::move(log));
+    end_opening(id);
+    hold.release();
+  });
+  if (!is_lost) return go_on();
+  p_.directories.pool(replicas_.table().log(id).place.root)
+      .run(
+          p_.lane, [update] { (void)update.write(); }, std::move(go_on));
 }
 
 // ---- creating
@@ -389,13 +412,8 @@ void LogOpener::start_background() {
 void LogOpener::create_all(Step& step, size_t root, std::vector<Creation> creations) {
   if (creations.empty()) return;
   std::vector<LogName> names;
-  OffsetCheckpoint lost;
-  const auto& losses = parts_.verdicts.losses().unreported();
-  for (const Creation& creation : creations) {
+  for (const Creation& creation : creations)
     replicas_.use_name(names.emplace_back(replicas_.table().log(creation.id).topic, creation.id.partition));
-    if (const auto loss = losses.find(creation.id); loss != losses.end())
-      lost[names.back()] = loss->second.committed;
-  }
   auto on_forgotten = [this, hold = step.hold(), root, names,
                        creations = std::move(creations)](Status forgotten) mutable {
     for (size_t i = 0; i < creations.size(); ++i) {
@@ -409,7 +427,7 @@ void LogOpener::create_all(Step& step, size_t root, std::vector<Creation> creati
     }
     hold.release();
   };
-  parts_.checkpoints.forget(root, names, lost, std::move(on_forgotten));
+  parts_.checkpoints.forget(root, names, std::move(on_forgotten));
 }
 
 void LogOpener::create(Step& step, size_t root, const Creation& creation) {
@@ -432,7 +450,7 @@ void LogOpener::create(Step& step, size_t root, const Creation& creation) {
   };
   LogOpen how = how_to_open(name.first);
   const auto verdict = verdicts_.find(creation.id);
-  how.replaces_missing_log = verdict != verdicts_.end() && verdict->second.missing;
+  if (verdict != verdicts_.end()) how.status = verdict->second.status;
   p_.directories.create(root, name.first, name.second, creation.id.topic_id, std::move(how),
                         std::move(on_created));
 }
@@ -465,18 +483,6 @@ void LogOpener::on_root_failed(size_t root) {
 
 // ---- the end of an opening
 
-// Without a leader, nobody can show that a replica has not had a later log on a disk that is absent now. A leader's log that was
-// moved by hand has the last leader epoch.
-bool LogOpener::is_superseded(const TopicPartition& id, const Log& log) const {
-  const PartitionRegistration& partition = *replicas_.assigned(id);
-  if (partition.has_leader() || partition.directory_of(p_.self).is_reserved() || assigned_root(id))
-    return false;
-  const auto last =
-      log.listed_epochs().empty() ? log.leader_epochs().latest() : std::optional(log.listed_epochs().back());
-  return (!last || last->epoch.value + 1 < partition.leader_epoch.value) &&
-         keeps_missing_logs_offline(replicas_.image(), partition);
-}
-
 void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> log) {
   const size_t root = replicas_.table().log(id).place.root;
   const LogName name(replicas_.table().log(id).topic, id.partition);
@@ -489,20 +495,16 @@ void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> 
   preferred_.erase(name);
   ReplicaRoles::Opened opened{.high_watermark = log->log_start()};
   if (const auto verdict = verdicts_.extract(id)) {
-    opened.verdict = verdict.mapped();
+    apply_verdict(verdict.mapped(), *log);
+    opened.at_start = true;
     opened.high_watermark = std::max(opened.high_watermark, verdict.mapped().committed);
   }
   // The files name offsets that the log doesn't have: it has lost them, or a crash came between a truncation and its checkpoint.
-  opened.holds_appends = parts_.verdicts.losses().unreported().contains(id) ||
-                         log->damage().lost_end() > Offset(0) ||
+  opened.holds_appends = parts_.verdicts.unreported().contains(id) ||
                          std::ranges::any_of(Checkpoints::kKinds, [&](CheckpointKind kind) {
                            return parts_.checkpoints.find(root, kind, name) > log->log_end();
                          });
   holds_appends_ = holds_appends_ || opened.holds_appends;
-  opened.superseded = is_superseded(id, *log);
-  if (opened.superseded)
-    p_.logger.limited(io::Level::kError, "log",
-                      describe_superseded_log(name.first, id.partition, p_.self, *replicas_.assigned(id)));
   opened.log = std::move(log);
   replicas_.set(id, LogState::kHosted);
   parts_.roles.add(step, id, std::move(opened));

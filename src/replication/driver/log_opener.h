@@ -85,11 +85,11 @@ class LogOpener {
                  LogRemover::Renamed done);
   void promote(Step& step, const TopicPartition& id);
   void load(Step& step, const TopicPartition& id, FoundLogs::Entry entry, bool partial_copy);
+  void store_loss(StepHold hold, const TopicPartition& id, std::unique_ptr<Log> log);
   void create_all(Step& step, size_t root, std::vector<Creation> creations);
   void create(Step& step, size_t root, const Creation& creation);
   void not_created(size_t root, const TopicPartition& id, const Error& error);
   void create_elsewhere(const TopicPartition& id);
-  bool is_superseded(const TopicPartition& id, const Log& log) const;
   void host(Step& step, const TopicPartition& id, std::unique_ptr<Log> log);
   void end_opening(const TopicPartition& id);
 
@@ -107,6 +107,7 @@ class LogOpener {
   std::shared_ptr<std::atomic<bool>> loads_cancelled_ = std::make_shared<std::atomic<bool>>(false);
   bool starting_ = true;
   bool holds_appends_ = false;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

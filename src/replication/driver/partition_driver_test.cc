@@ -160,9 +160,9 @@ TEST(PartitionDriver, AFollowerWithOnlyRemoteRecordsDoesNotStartOver) {
     EXPECT_TRUE(partition.log().restart({Offset(5), Offset(0), {}}, 0));
     EXPECT_TRUE(partition.log().is_remote(Offset(0)));
     CoordinatedCompaction& compaction = partition.role().compaction();
-    compaction.continuity().observe({LeaderEpoch(3), PartitionEpoch(9), true});
+    partition.log().damage().lower_status(LogStatus::kUnverified);
     EXPECT_FALSE(compaction.must_start_over(partition.log(), as_bytes(after_gap.build()),
-                                            {Offset(9), LeaderEpoch(3)}, true));
+                                            {Offset(9), LeaderEpoch(3)}));
     done();
   });
 }

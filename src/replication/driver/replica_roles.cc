@@ -67,9 +67,9 @@ struct ReplicaRoles::Role {
   BrokerId leader = kNoBroker;
   std::optional<io::Endpoint> at;  // of a leader that is to be fetched from
   bool fetches = true;             // false: what is fetched now comes to an end
-  bool reports_log_end = false;    // an election waits for it
-  bool member = false;             // of the ISR, the ELR or the last known ELR
-  bool in_sync = false;            // in the ISR of a leader
+  bool awaits_election = false;
+  bool member = false;   // of the ISR, the ELR or the last known ELR
+  bool in_sync = false;  // in the ISR of a leader
   ConflictStanding standing = ConflictStanding::kUnsupported;
   std::vector<BrokerId> given_up = {};
   bool clean_member = false;  // of the ISR or the ELR
@@ -85,17 +85,17 @@ struct ReplicaRoles::Taken {
 ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
   const ClusterImage& image = replicas_.image();
   const PartitionRegistration& partition = *image.partition(id);
+  const BrokerRegistration* own = image.broker(p_.self);
   Role role{.term = term_of(partition),
             .leader = partition.leader,
             .member = partition.is_member(p_.self),
-            .in_sync = partition.has_leader() && partition.isr.contains(p_.self),
+            .in_sync = partition.has_leader() && partition.isr.contains(p_.self) && !(own && own->fenced),
             .standing = standing_of(image, partition, p_.self),
             .clean_member = partition.is_clean_member(p_.self)};
   if (role.standing == ConflictStanding::kInConflict && partition.has_leader())
     defended_.insert(id);
   else
     defended_.erase(id);
-  if (partition.has_leader()) superseded_.erase(id);
   if (const auto conflict = conflicts_.find(id); conflict != conflicts_.end()) {
     if (conflict->second.epoch != partition.leader_epoch || role.standing == ConflictStanding::kUnsupported)
       conflicts_.erase(conflict);
@@ -108,8 +108,7 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
     role.term.offline = replicas_that_cannot_join(image, partition);
     return role;
   }
-  role.reports_log_end =
-      !partition.has_leader() && (partition.replicas.size() > 1 || superseded_.contains(id));
+  role.awaits_election = !partition.has_leader();
   if (const BrokerRegistration* leader = image.broker(role.leader); leader && !leader->fenced) {
     if (const RegisteredListener* listener = leader->listener(p_.following.listener))
       role.at = io::Endpoint{listener->host, listener->port};
@@ -121,7 +120,6 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
 void ReplicaRoles::add(Step& step, const TopicPartition& id, Opened opened) {
   const std::string& topic = replicas_.table().log(id).topic;
   const TopicOptions options = replicas_.options_of(topic);
-  if (opened.superseded) superseded_.insert(id);
   opened.log->update_options(options.log);  // they may have changed meanwhile
   PartitionLane& lane = replicas_.lane_of(id);
   lane.lane().run([this, hold = step.hold(), &lane, identity = Partition::Identity{id, topic}, options,
@@ -130,7 +128,7 @@ void ReplicaRoles::add(Step& step, const TopicPartition& id, Opened opened) {
         std::make_shared<Partition>(lane.host(), std::move(identity), options, std::move(opened.log));
     lane.add(partition);
     if (opened.holds_appends) partition->checkpoint().hold_appends();
-    if (opened.verdict) partition->role().defence().on_start(*opened.verdict, partition->log().log_end());
+    if (opened.at_start) partition->role().defence().on_start(partition->log().log_end());
     take_role(std::move(hold), lane, partition, std::move(role), opened.high_watermark);
   });
 }
@@ -175,8 +173,12 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
   if (lane.find(id) == partition) {  // otherwise its directory has failed meanwhile
     AssignmentContinuity& continuity = partition->role().compaction().continuity();
     PartitionDefence& defence = partition->role().defence();
-    continuity.observe({role.term.epoch, role.term.partition_epoch, lists(role.term.adding, p_.self),
-                        role.member, role.clean_member});
+    Log& log = partition->log();
+    const bool may_have_been_removed =
+        continuity.observe({role.term.epoch, role.term.partition_epoch, lists(role.term.adding, p_.self),
+                            role.member, role.clean_member});
+    if (may_have_been_removed && log.log_end() > log.local_start())
+      log.damage().lower_status(LogStatus::kUnverified);
     const bool continues =
         role.leader == p_.self && partition->continuation().is_needed(role.term.epoch, role.term.recovering);
     if (continues) {
@@ -185,8 +187,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     }
     taken.leads = role.leader == p_.self;
     defence.observe(role.standing, role.in_sync, taken.leads);
-    if (role.in_sync) partition->log().damage().set_replaces_missing_log(false);
-    partition->role().store_status();
+    if (role.in_sync && !continues) log.damage().set_complete();
     defence.set_given_up(std::move(role.given_up));
     if (taken.leads)
       partition->lead(role.term, high_watermark);
@@ -201,21 +202,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     // The fetcher then asks for durable_position() first.
     if (taken.fetch_from && (continuity.has_unchecked_tail() || partition->follower().has_unflushed_copy()))
       taken.fetch_from->durable = false;
-    if (role.reports_log_end && owes_sync(*partition)) {
-      report_after_flush(id, *partition);
-    } else if (role.reports_log_end) {
-      const Log& log = partition->log();
-      taken.log_end =
-          LogEndReporter::describe(role.term.epoch, log.log_end(),
-                                   defence.known_committed(partition->high_watermark()), log.leader_epochs());
-      taken.log_end->log_start = log.log_start().value;
-      taken.log_end->uncommitted =
-          defence.uncommitted_before(role.term.epoch, partition->high_watermark(), log.log_end());
-      taken.log_end->unconfirmed = !partition->role().is_current();
-      // Until the new log has been in sync, the former disk may have more.
-      taken.log_end->missing =
-          log.damage().replaces_missing_log() && (log.log_end() == Offset(0) || !role.clean_member);
-    }
+    if (role.awaits_election) taken.log_end = report_log_end(*partition, role);
   }
   p_.lane.run([this, hold = std::move(hold), id, role = std::move(role), taken = std::move(taken)]() mutable {
     on_taken(*hold, id, role, taken);
@@ -223,12 +210,46 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
   });
 }
 
+// On the partition's lane. None if the election needs no report, or if the report follows after a flush.
+std::optional<LogEndReporter::Report> ReplicaRoles::report_log_end(Partition& partition, const Role& role) {
+  const Log& log = partition.log();
+  const LogStatus status = log.damage().status();
+  if (status != LogStatus::kReplacement) {
+    if (role.term.replicas.size() == 1) return std::nullopt;
+    if (owes_sync(partition)) return report_after_flush(partition.identity().id, partition), std::nullopt;
+  }
+  const Offset committed = std::max(partition.high_watermark(), log.damage().lost_high_watermark());
+  LogEndReporter::Report report =
+      LogEndReporter::describe(role.term.epoch, log.log_end(), committed, log.leader_epochs());
+  report.log_start = log.log_start().value;
+  report.uncommitted = partition.role().defence().uncommitted_before(
+      role.term.epoch, partition.high_watermark(), log.log_end());
+  report.unconfirmed = status != LogStatus::kComplete;
+  report.missing = status == LogStatus::kReplacement;
+  return report;
+}
+
+bool ReplicaRoles::stands_in_for_absent_disk(const TopicPartition& id) const {
+  const auto report = log_ends_.all().find(id);
+  return report != log_ends_.all().end() && report->second.missing && replicas_.table().hosted(id) &&
+         replicas_.depends_on_absent_disk(id);
+}
+
+void ReplicaRoles::on_claim_withdrawn() {
+  for (const TopicPartition& id : replicas_.table().in_state(LogState::kHosted)) {
+    PartitionLane& lane = replicas_.lane_of(id);
+    lane.lane().run([&lane, id] {
+      if (const auto partition = lane.find(id))
+        partition->when_back([partition] { partition->log().damage().lower_status(LogStatus::kUnverified); });
+    });
+    update_now(id);
+  }
+}
+
 void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& role, const Taken& taken) {
   const HostedLog* hosted = replicas_.table().hosted(id);
-  auto report = taken.log_end;
-  if (report && superseded_.contains(id)) report->missing = true;
-  if (report && hosted)
-    log_ends_.set(id, *report);
+  if (taken.log_end && hosted)
+    log_ends_.set(id, *taken.log_end);
   else
     log_ends_.forget(id);
   // The fetcher goes on where the leader epoch is the same.
@@ -280,7 +301,6 @@ void ReplicaRoles::forget(const TopicPartition& id) {
   log_ends_.forget(id);
   conflicts_.erase(id);
   defended_.erase(id);
-  superseded_.erase(id);
   unfollow(id);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/conflicts/advice.h"
 #include "metadata/safety_version.h"
 
 namespace moldau {
@@ -42,6 +43,14 @@ ReplicaStanding standing_at_start(const ClusterImage& image, const PartitionRegi
           .settles_conflicts = settles_conflicts(image, partition)};
 }
 
+// For a log that was found outside the directory that the metadata names. If it was moved there by hand, it has the partition's
+// last leader epoch.
+bool lacks_last_epoch(const Log& log, const PartitionRegistration& partition) {
+  const auto last =
+      log.listed_epochs().empty() ? log.leader_epochs().latest() : std::optional(log.listed_epochs().back());
+  return !last || last->epoch.value + 1 < partition.leader_epoch.value;
+}
+
 }  // namespace
 
 StartVerdicts::StartVerdicts(LocalReplicas& replicas, const Checkpoints& checkpoints)
@@ -66,34 +75,25 @@ bool StartVerdicts::claim_synced(std::span<const SyncedTopic> topics) {
   return true;
 }
 
-// The response may come after the logs were judged, so the partitions apply it to their verdicts.
-void StartVerdicts::on_registered(bool claim_refused) {
-  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
-    PartitionLane& lane = p_.partitions.lane(i);
-    lane.lane().run([&lane, claim_refused] { lane.host()->claim_accepted = !claim_refused; });
-  }
-}
-
 // Without a log, any directory's checkpoint files may be the ones that knew it.
 ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const HostedLog& where,
                                            const Found& found) const {
-  const Uuid directory = replicas_.assigned(id)->directory_of(p_.self);
-  // An earlier start has promoted the target of a move, and has ended before the controller knew.
-  // If the source's whole disk is absent, the registration has told it.
-  const bool is_unreported_copy =
-      found.log && found.log->damage().replaces_missing_log() &&
-      replicas_.assigned(id)->is_clean_member(p_.self) &&
-      p_.directories.root_of(directory).value_or(where.place.root) != where.place.root;
+  const PartitionRegistration& partition = *replicas_.assigned(id);
+  const Uuid directory = partition.directory_of(p_.self);
   ReplicaEvidence evidence{
       .claim = claim_ != StopClaim::kSynced || synced_.contains(id) ? claim_ : StopClaim::kNone,
+      .claim_refused = claim_refused_,
       .directory_gone =
           directory == kLostDirectory || (!directory.is_reserved() && !p_.directories.root_of(directory)),
-      .log_end = found.log ? std::optional(found.log->log_end()) : std::nullopt,
-      .partial_copy = found.partial_copy || is_unreported_copy,
-      .set_aside = strays_.contains(id),
-      .damaged = found.log && !found.log->damage().ranges().empty(),
-      .unverified = found.log && found.log->damage().is_unverified(),
-      .listed_end = found.log ? found.log->damage().lost_end() : Offset(0)};
+      .partial_copy = found.partial_copy,
+      .set_aside = strays_.contains(id)};
+  if (found.log) {
+    evidence.log_end = found.log->log_end();
+    evidence.may_be_outdated =
+        replicas_.depends_on_absent_disk(id) && lacks_last_epoch(*found.log, partition);
+    evidence.damaged = !found.log->damage().ranges().empty();
+    evidence.stored = found.log->damage().status();
+  }
   // The witness knows logs by their topic ids.
   if (!found.log && (found.name_reused || claim_ == StopClaim::kCrash)) return evidence;
   const LogName name(where.topic, id.partition);
@@ -110,7 +110,8 @@ ReplicaEvidence StartVerdicts::evidence_of(const TopicPartition& id, const Hoste
 ReplicaVerdict StartVerdicts::judge(const TopicPartition& id, const HostedLog& where, const Found& found) {
   ReplicaEvidence evidence = evidence_of(id, where, found);
   const std::string difference = p_.directories.witness().testify(id, found.log, evidence);
-  const ReplicaVerdict verdict = judge_replica(evidence);
+  const ReplicaVerdict verdict =
+      judge_replica(evidence, standing_at_start(replicas_.image(), *replicas_.assigned(id), p_.self));
   const auto path = [&] { return p_.directories.root(where.place.root).path_of(where.place.name); };
   if (verdict.refutes_claim) refutation_ = difference.empty() ? path() + " is damaged" : difference;
   const Offset end = evidence.log_end.value_or(Offset(0));
@@ -125,13 +126,10 @@ ReplicaVerdict StartVerdicts::judge(const TopicPartition& id, const HostedLog& w
                    path() +
                        " was renamed to -stray under other metadata. If no other replica has its "
                        "records, stop the broker, move any directory of that name away, and rename it back");
-  if (!must_report_loss(evidence, verdict,
-                        standing_at_start(replicas_.image(), *replicas_.assigned(id), p_.self)))
-    return verdict;
-  incomplete_.insert(id);
-  // An offset beyond the log's end, so that the next start finds the loss again.
-  losses_.add(
-      id, {where.place.root, where.topic, verdict.committed > end ? verdict.committed : end + int64_t{1}});
+  if (evidence.may_be_outdated)
+    p_.logger.limited(io::Level::kError, "log",
+                      describe_outdated_log(where.topic, id.partition, p_.self, *replicas_.assigned(id)));
+  if (verdict.must_report) unreported_.insert(id);
   return verdict;
 }
 
@@ -156,10 +154,10 @@ void StartVerdicts::settle(std::move_only_function<void(bool)> done) {
 // is unfenced, so that a stop before then leaves no clean epoch.
 bool StartVerdicts::settle_claim() {
   if (!claim_open_) return false;
-  const std::string& doubt = refutation_.empty() ? p_.directories.witness().doubt() : refutation_;
-  claim_open_ = !doubt.empty();
+  const std::string& reason = refutation_.empty() ? p_.directories.witness().why_spoiled() : refutation_;
+  claim_open_ = !reason.empty();
   if (claim_open_)
-    p_.logger.warn("log", "the last stop counts as unclean: " + doubt +
+    p_.logger.warn("log", "the last stop counts as unclean: " + reason +
                               ". Registering again when the session has expired");
   else if (claim_ == StopClaim::kSynced)
     p_.logger.info("log", "the replicas of topics with flush.messages=1 were registered as synced");

@@ -2,15 +2,16 @@
 // registration, and the losses that the controller must know before the broker is unfenced (docs/internals/replica-start.md).
 // Owner: the control lane.
 //
-//   register with previous_epoch() and the synced replicas → judge() each replica → report its losses → settle() → on_unfenced()
+//   register with previous_epoch() and the synced replicas → on_registered() → judge() each replica → report its losses → settle() → on_unfenced()
 #pragma once
 #include <set>
 #include <string>
+#include <utility>
 
 #include "protocol/messages/broker_registration.h"
 #include "replication/driver/local_replicas.h"
 #include "replication/logs/checkpoints.h"
-#include "replication/logs/lost_records.h"
+#include "replication/start/verdict.h"
 
 namespace moldau {
 
@@ -29,13 +30,14 @@ class StartVerdicts {
   BrokerEpoch previous_epoch() const { return previous_epoch_; }
   // Before the registration. False if previous_epoch() makes that claim needless.
   bool claim_synced(std::span<const SyncedTopic> topics);
-  void on_registered(bool claim_refused);
+  void on_registered(bool claim_refused) { claim_refused_ = claim_refused; }
 
   // Once for each replica of the first image. `where`: its log, or the place of a new one.
   ReplicaVerdict judge(const TopicPartition& id, const HostedLog& where, const Found& found);
-  // Replicas to be reported as LOST.
-  const std::set<TopicPartition>& incomplete() const { return incomplete_; }
-  LostRecords& losses() { return losses_; }
+  // Replicas to be reported as LOST. They take no appends until the controller knows.
+  const std::set<TopicPartition>& unreported() const { return unreported_; }
+  // The broker asks to be unfenced only after its report, so an image in which it is unfenced proves the report.
+  std::set<TopicPartition> take_reported() { return std::exchange(unreported_, {}); }
 
   // All logs are loaded, and the controller knows the losses. With `refuted`, the broker must register again without a claim.
   void settle(std::move_only_function<void(bool refuted)> done);
@@ -56,10 +58,10 @@ class StartVerdicts {
   StopClaim claim_ = StopClaim::kNone;
   BrokerEpoch previous_epoch_{-1};
   std::set<TopicPartition> synced_, strays_;
+  bool claim_refused_ = false;
   bool claim_open_ = false;  // it was made before recovery could confirm it
   std::string refutation_;
-  std::set<TopicPartition> incomplete_;
-  LostRecords losses_;
+  std::set<TopicPartition> unreported_;
   io::Lifetime lifetime_;
 };
 

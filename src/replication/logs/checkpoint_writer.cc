@@ -70,7 +70,7 @@ void CheckpointWriter::survey_watermarks(const std::shared_ptr<Round>& round) {
 bool CheckpointWriter::has_extra_entries() const {
   for (size_t root = 0; root < roots_.size(); ++root)
     if (!p_.unchecked_high_watermarks(root).empty()) return true;
-  return !p_.losses.unreported().empty();
+  return false;
 }
 
 // Empty unless the files get exactly one entry for each partition of the lanes.
@@ -187,12 +187,9 @@ std::vector<Checkpoints::Content> CheckpointWriter::contents(Round& round, LaneO
         put(root, CheckpointKind::kLogStart, name, offsets.now.log_start);
       put(root, CheckpointKind::kCleaner, name, offsets.now.cleaned);
     }
-    if (offsets.now.request != 0 && !p_.losses.unreported().contains(offsets.id))
+    if (offsets.now.request != 0 && !p_.unreported.contains(offsets.id))
       round.waiting.push_back(std::move(offsets));
   }
-  for (const auto& [id, loss] : p_.losses.unreported())
-    for (const CheckpointKind kind : {CheckpointKind::kRecoveryPoint, CheckpointKind::kHighWatermark})
-      put(loss.root, kind, {loss.topic, id.partition}, loss.committed);
   return out;
 }
 

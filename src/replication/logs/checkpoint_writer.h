@@ -16,7 +16,6 @@
 
 #include "replication/logs/checkpoints.h"
 #include "replication/logs/hosted_logs.h"
-#include "replication/logs/lost_records.h"
 #include "replication/logs/replica_moves.h"
 
 namespace moldau {
@@ -29,7 +28,7 @@ class CheckpointWriter {
     Partitions& partitions;
     Checkpoints& files;
     const ReplicaTable& replicas;
-    const LostRecords& losses;
+    const std::set<TopicPartition>& unreported;  // they have lost records, and go on holding their appends
     const ReplicaMoves& moves;
     // High watermarks of a directory that must stay although their logs are not open.
     std::function<OffsetCheckpoint(size_t root)> unchecked_high_watermarks;

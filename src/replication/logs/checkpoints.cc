@@ -74,8 +74,7 @@ Checkpoints::Written Checkpoints::outcome_of(size_t root, const Status& written,
   return shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
 }
 
-void Checkpoints::forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,
-                         DataDirectories::Done done) {
+void Checkpoints::forget(size_t root, const std::vector<Key>& which, DataDirectories::Done done) {
   struct State {
     size_t left = 1;
     Status status;
@@ -90,8 +89,6 @@ void Checkpoints::forget(size_t root, const std::vector<Key>& which, const Offse
     File& file = files_[root][kind];
     size_t erased = 0;
     for (const Key& key : which) erased += file.content.erase(key);
-    if (kind == CheckpointKind::kRecoveryPoint || kind == CheckpointKind::kHighWatermark)
-      for (const auto& [key, offset] : lost) file.content[key] = offset, ++erased;
     ++state->left;
     store(root, kind, erased > 0, [state](Status written) {
       if (state->status) state->status = std::move(written);

@@ -3,8 +3,7 @@
 //
 // Invariants
 //   C1  a log that isn't loaded yet keeps its offsets
-//   C2  a new log never finds offsets of an earlier one of its name: forget() is durable before it is made. The record
-//       of a lost log is the exception, see lost_records.h
+//   C2  a new log never finds offsets of an earlier one of its name: forget() is durable before it is made.
 //   C3  a full disk is no fault: what couldn't be written is written the next time
 //   C4  `done` waits for a write under way, also where the call itself has changed nothing
 #pragma once
@@ -40,10 +39,8 @@ class Checkpoints {
   // Changes entries that the file has, and writes it if one differs.
   void update(size_t root, CheckpointKind kind, const OffsetCheckpoint& changes,
               std::move_only_function<void(Written)> done);
-  // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge. Those of `lost`
-  // get that offset as their recovery point and high watermark instead.
-  void forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,
-              DataDirectories::Done done);
+  // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge.
+  void forget(size_t root, const std::vector<Key>& which, DataDirectories::Done done);
 
  private:
   struct File {

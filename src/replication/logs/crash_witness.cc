@@ -179,7 +179,7 @@ void CrashWitness::arm(BrokerEpoch epoch) {
 }
 
 void CrashWitness::spoil(const std::string& why) {
-  doubt_ = why;
+  why_spoiled_ = why;
   taken_over_ = true;
   close();
 }

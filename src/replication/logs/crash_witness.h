@@ -40,7 +40,7 @@ class CrashWitness {
   // differs from the notes; empty if it does not.
   std::string testify(const TopicPartition& id, const Log* log, ReplicaEvidence& evidence);
   // Why no claim of this process can hold; empty if one can.
-  const std::string& doubt() const { return doubt_; }
+  const std::string& why_spoiled() const { return why_spoiled_; }
 
   // For the log in the directory `name`, before it is opened. The first call erases what the last process has noted.
   WitnessSlot slot_for(const std::string& name, const TopicPartition& id);
@@ -66,7 +66,7 @@ class CrashWitness {
   BrokerEpoch claimed_{-1};
   bool follows_process_crash_ = false;
   std::map<TopicPartition, std::pair<LogExtent, Offset>> expected_;  // with the high watermark
-  std::string doubt_;
+  std::string why_spoiled_;
   bool taken_over_ = false;
   std::map<std::string, size_t> slots_;
   std::vector<size_t> free_slots_;

@@ -21,11 +21,6 @@ void LogClosing::keep_unloaded(const FoundLogs& found, const Checkpoints& checkp
   }
 }
 
-void LogClosing::keep_losses(const LostRecords& losses) {
-  for (const auto& [id, loss] : losses.unreported())
-    roots_[loss.root].lost[{loss.topic, id.partition}] = loss.committed;
-}
-
 void LogClosing::start(const ReplicaTable& replicas, const std::map<TopicPartition, size_t>& targets) {
   const std::vector<TopicPartition> hosted = replicas.in_state(LogState::kHosted);
   if (!hosted.empty()) p_.logger.info("log", fmt::format("flushing and closing {} logs", hosted.size()));
@@ -72,8 +67,6 @@ void LogClosing::on_retired(size_t root) {
   };
   if (p_.directories.failed(root)) return on_closed({});
   DataDirectories::Closing closing = std::move(roots_[root].closing);
-  for (const auto& [name, committed] : roots_[root].lost)
-    closing.recovery_points[name] = closing.high_watermarks[name] = committed;
   closing.high_watermarks.merge(roots_[root].kept);
   closing.root = root;
   closing.on_log_closed = [this] { lines_.end(); };

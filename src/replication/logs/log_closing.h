@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "replication/logs/loading_lines.h"
-#include "replication/logs/lost_records.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {
@@ -22,17 +21,16 @@ class LogClosing {
   };
   explicit LogClosing(Parts parts) : p_(std::move(parts)), roots_(p_.directories.roots()) {}
 
-  // Before start(): what the files must go on saying about logs that are not open, or have lost records.
+  // Before start(): what the files must go on saying about logs that are not open.
   void keep_unloaded(const FoundLogs& found, const Checkpoints& checkpoints);
   void keep_high_watermarks(size_t root, OffsetCheckpoint offsets) { roots_[root].kept = std::move(offsets); }
-  void keep_losses(const LostRecords& losses);
   // `targets`: of moves. A log that is being swapped may end in either directory.
   void start(const ReplicaTable& replicas, const std::map<TopicPartition, size_t>& targets);
 
  private:
   struct Root {
     DataDirectories::Closing closing;
-    OffsetCheckpoint kept, lost;
+    OffsetCheckpoint kept;
     size_t awaited = 1;  // logs that may still come, and one for start()
   };
   void add(const LogName& name, Offset high_watermark, std::unique_ptr<Log> log);

@@ -23,6 +23,7 @@ class LogEndReporter {
 
   void set(const TopicPartition& id, Report report);
   void forget(const TopicPartition& id);
+  const std::map<TopicPartition, Report>& all() const { return reports_; }
 
   // Some report has never been sent: the next heartbeat should go at once.
   bool has_unsent() const { return !unsent_.empty(); }

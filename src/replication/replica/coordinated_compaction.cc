@@ -64,21 +64,17 @@ Offset CoordinatedCompaction::report(const Log& log) const {
   return leader && leader->has_safety_version ? cleaned_offset_of(log) : Offset(-1);
 }
 
-bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader,
-                                            bool is_current) {
-  if (log.log_end() == log.local_start()) continuity_.on_empty_log();
+bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader) {
   const auto last_epoch = log.leader_epochs().latest();
-  const AssignmentContinuity::Response response{
-      leader.epoch,
-      leader.offset,
-      {log.log_end(), last_epoch ? last_epoch->epoch : kNoLeaderEpoch},
-      first_batch_of(batches)};
-  continuity_.on_response(response);
-  const bool predates_rollback = (log.options().cleanup_compact || log.cleaned_to()) && last_epoch &&
-                                 continuity_.predates_rollback(last_epoch->epoch);
-  return (continuity_.in_doubt() || ((!is_current || predates_rollback) && continuity_.may_be_outdated())) &&
-         (!continuity_.has_watched(response) || is_uncoordinated(leader_)) &&
-         skips_offsets(batches, log.log_end());
+  const AssignmentContinuity::Fetch fetch{
+      .leader = leader,
+      .own_end = {log.log_end(), last_epoch ? last_epoch->epoch : kNoLeaderEpoch},
+      .first_batch = first_batch_of(batches),
+      .is_empty = log.log_end() == log.local_start(),
+      .is_complete = log.damage().status() == LogStatus::kComplete,
+      .is_compacted = log.options().cleanup_compact || log.cleaned_to(),
+      .leader_waits = !is_uncoordinated(leader_)};
+  return !continuity_.may_cross_gap(fetch) && skips_offsets(batches, log.log_end());
 }
 
 RemovalLimit CoordinatedCompaction::begin_round(const Log& log) {

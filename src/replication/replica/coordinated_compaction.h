@@ -32,7 +32,7 @@ class CoordinatedCompaction {
   void on_leader_bound(Offset bound) { bound_.on_leader_bound(bound); }
   // True if the log must be copied again instead of continuing with these whole batches (NoGapAfterAbsence).
   // `leader`: its high watermark and its epoch.
-  bool must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader, bool is_current);
+  bool must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader);
 
   RemovalLimit begin_round(const Log& log);
   // `held`: expired tombstones and markers that the round had to keep.

@@ -29,9 +29,7 @@ void PartitionCheckpoint::on_checkpoint(const Offsets& offsets, bool written) {
   if ((!written || owner_.lacks_disk_space()) && owner_.available() && log().log_start() > log_start_)
     maintenance_.retain_unflushed();
   if (!written) return;
-  const bool held = holds_appends();
   written_ = std::max(written_, offsets.request);
-  if (held && !holds_appends()) forget_lost_end();
   log_start_ = std::min(offsets.log_start, offsets.listed_log_start);
   if (manifest_failed_ && owner_.available()) write_log_start([] {});
   deletions_.release();
@@ -42,13 +40,6 @@ void PartitionCheckpoint::on_checkpoint(const Offsets& offsets, bool written) {
 void PartitionCheckpoint::hold_appends() {
   appends_wait_for_ = ++requested_;
   request_checkpoint([] {});
-}
-
-// Appends were held until the controller knew of the loss.
-void PartitionCheckpoint::forget_lost_end() {
-  if (owner_.retiring()) return;
-  if (!owner_.available()) return owner_.when_open(lifetime_.guard([this] { forget_lost_end(); }));
-  log().damage().set_lost_end(Offset(0));
 }
 
 void PartitionCheckpoint::after_truncation(io::Task done) {

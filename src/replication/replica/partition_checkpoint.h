@@ -42,7 +42,6 @@ class PartitionCheckpoint {
  private:
   Log& log() const { return owner_.log(); }
   void request_checkpoint(io::Task done);
-  void forget_lost_end();
   void wait_for_log_start(ports::DeleteAnswer answer, Instant deadline, DeleteWaits::Done done);
 
   PartitionLog& owner_;

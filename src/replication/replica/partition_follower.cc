@@ -113,10 +113,7 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
   if (whole->empty() && !fetched.records.empty())  // KIP-74
     return reject(fetched.offset, "the first batch is incomplete", std::move(done));
   fetched.records = *whole;
-  const bool starts_over = role_.compaction().must_start_over(
-      log(), *whole, {fetched.high_watermark, fetched.epoch}, role_.is_current());
-  role_.store_status();
-  if (starts_over) {
+  if (role_.compaction().must_start_over(log(), *whole, {fetched.high_watermark, fetched.epoch})) {
     host_.logger.warn("replication", fmt::format("{}: copying the log again: it may be an outdated copy, and "
                                                  "the leader has compacted beyond its end, offset {}",
                                                  owner_.name(), log().log_end().value));
@@ -286,7 +283,7 @@ Truncation PartitionFollower::judge(Offset to, bool may_be_compacted) const {
   return judge_truncation({.to = to,
                            .high_watermark = role_.high_watermark(),
                            .standing = role_.defence().standing(),
-                           .is_current = role_.is_current(),
+                           .is_current = log().damage().status() == LogStatus::kComplete,
                            .is_damaged = range && range->first <= to && range->end >= role_.high_watermark(),
                            .may_be_compacted = may_be_compacted});
 }

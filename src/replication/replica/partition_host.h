@@ -84,7 +84,6 @@ struct PartitionHost {
   Duration fetch_wait = std::chrono::milliseconds(500);  // replica.fetch.wait.max.ms
   Duration max_lag = std::chrono::seconds(30);           // replica.lag.time.max.ms
   bool shutting_down = false;                            // leaders take their partitions to slack 0
-  bool claim_accepted = true;  // the controller counts the broker's last stop as clean
   uint64_t isr_shrinks = 0, isr_expansions = 0;
   uint64_t forced_truncations = 0;  // Truncation::kForced
   // `replica` has records that the leader of that epoch must not lack.

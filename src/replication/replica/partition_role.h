@@ -24,13 +24,7 @@ class PartitionRole {
   CoordinatedCompaction& compaction() { return compaction_; }
   const CoordinatedCompaction& compaction() const { return compaction_; }
   PartitionDefence& defence() { return defence_; }
-  bool is_current() const { return defence_.is_current(host_.claim_accepted); }
-  // Keeps in the manifest whether this log may be an old copy, so that a restart before it is in sync does not clear that.
-  void store_status() {
-    log().damage().set_unverified(!is_current() && compaction_.continuity().may_be_outdated() &&
-                                  log().log_end() > log().log_start());
-  }
-  bool accepts_records() const { return leader_ && !defence_.is_doubted(epoch_); }
+  bool accepts_records() const { return leader_ && !defence_.is_accused(epoch_); }
   // The role may be outdated, so clients are sent away. Followers may still fetch. A new leader epoch ends it.
   bool is_cut_off() const { return is_cut_off_; }
   void set_cut_off(bool cut_off);

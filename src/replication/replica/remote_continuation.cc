@@ -38,7 +38,7 @@ bool RemoteContinuation::is_blank() const {
 }
 
 bool RemoteContinuation::may_lack_committed(bool elected_uncleanly) const {
-  return elected_uncleanly || role_.defence().lacks_committed(owner_.log().log_end());
+  return elected_uncleanly || owner_.log().log_end() < owner_.log().damage().lost_high_watermark();
 }
 
 // With unclean.leader.election.enable, the topic prefers a quick leader to its records.
