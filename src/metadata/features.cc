@@ -61,7 +61,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kMirrorFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithConflicts},
+    {kMoldauFeature, 0, kMoldauVersionWithHeaderSums},
     {kQuorumAcksFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},

@@ -8,15 +8,26 @@
 
 namespace moldau {
 
-// False for Apache Kafka's nodes and for older releases.
-inline bool has_safety_version(const FeatureRanges& registered) {
+// 0 for Apache Kafka's nodes.
+inline int16_t moldau_version_of(const FeatureRanges& registered) {
   const auto own = registered.find(kMoldauFeature);
-  return own != registered.end() && own->second.max_level >= kMoldauVersionWithSafety;
+  return own == registered.end() ? int16_t{0} : own->second.max_level;
+}
+
+inline bool has_safety_version(const FeatureRanges& registered) {
+  return moldau_version_of(registered) >= kMoldauVersionWithSafety;
 }
 
 inline bool has_conflicts_version(const FeatureRanges& registered) {
-  const auto own = registered.find(kMoldauFeature);
-  return own != registered.end() && own->second.max_level >= kMoldauVersionWithConflicts;
+  return moldau_version_of(registered) >= kMoldauVersionWithConflicts;
+}
+
+inline bool all_brokers_have(const ClusterImage& image, int16_t moldau_version) {
+  bool all = true;
+  image.brokers().for_each([&](BrokerId, const BrokerRegistration& broker) {
+    all = all && moldau_version_of(broker.features) >= moldau_version;
+  });
+  return all;
 }
 
 // By the broker's last registration, also while it is down. False if it is not registered.

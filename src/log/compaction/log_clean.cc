@@ -175,6 +175,7 @@ void LogCompactor::install_cleaned(LogCleaning& c) {
   fresh->max_timestamp = indexes.max_timestamp, fresh->max_timestamp_offset = indexes.max_timestamp_offset;
   fresh->first_timestamp = indexes.first_timestamp;
   fresh->swapping = true;
+  fresh->header_sum = indexes.header_sum;
   fresh->aborted = AbortedBounds::of(indexes.txns);
 
   c.replaced_.clear();

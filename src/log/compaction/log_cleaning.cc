@@ -382,7 +382,8 @@ void LogCleaning::remove_output() {
 // that replaces it; and the .log has its name before its indexes do, as long as it is .swap, plain ones count as old.
 void LogCleaning::begin_swap() {
   const Group& group = groups_[group_];
-  const ListedSegment merged{base_of(group), out_.size, AbortedBounds::of(out_.indexes.txns).sum()};
+  const ListedSegment merged{base_of(group), out_.size, AbortedBounds::of(out_.indexes.txns).sum(),
+                             out_.indexes.header_sum};
   const Offset end = views_[group.first + group.count - 1].end;
   name_changes_.push_back({.edit = [=](LogManifest& manifest) { manifest.merge(merged, end); }});
   for (const auto& names : replaced_)

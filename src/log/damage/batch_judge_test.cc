@@ -37,23 +37,8 @@ TEST(BatchJudge, DoesNotBlameOnlyTheSecondOfTwoBatchesAtOneOffsetBehindAGap) {
   EXPECT_EQ(judge.ranges().front().end, Offset(9));
 }
 
-TEST(BatchJudge, ABatchBeforeTheHistoryHasNoLaterEpoch) {
-  JudgeRules rules{.base = Offset(0), .end = Offset(2)};
-  rules.epochs.assign(LeaderEpoch(3), Offset(1));
-  BatchJudge judge(rules, 0, {});
-  ScannedBatch batch{.frame = {.size = 100}};
-  for (const int64_t offset : {0, 1}) {
-    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
-    batch.frame.leader_epoch = LeaderEpoch(offset == 0 ? 259 : 3);
-    judge.add(batch);
-    batch.position += batch.frame.size;
-  }
-  judge.finish(batch.position);
-  EXPECT_EQ(judge.ranges().at(0).end, Offset(1));
-}
-
 TEST(BatchJudge, ALastBatchBehindDamageMustReachTheEndOfADenseSegment) {
-  BatchJudge judge({.base = Offset(0), .end = Offset(10), .compacted = false}, 0, {});
+  BatchJudge judge({.base = Offset(0), .end = Offset(10), .gapless_end = Offset(10)}, 0, {});
   ScannedBatch batch{.frame = {.size = 100}, .position = 100};
   batch.frame.magic = kMagic2;
   batch.frame.base_offset = batch.frame.last_offset = Offset(8);  // it was 9
@@ -61,22 +46,6 @@ TEST(BatchJudge, ALastBatchBehindDamageMustReachTheEndOfADenseSegment) {
   judge.finish(200);
   ASSERT_EQ(judge.ranges().size(), 1U);
   EXPECT_EQ(judge.ranges().front().end, Offset(10));
-}
-
-TEST(BatchJudge, RejectsABatchThatHasMovedPastADamagedNeighbour) {
-  for (const int64_t damaged : {30, 25}) {
-    BatchJudge judge({.base = Offset(21), .end = Offset(41)}, 0, {});
-    ScannedBatch batch{.frame = {.size = 100}};
-    batch.frame.magic = kMagic2;
-    for (const int64_t offset : {21, 30, 25, 40}) {
-      batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
-      offset == damaged ? judge.add_damaged(batch.frame, batch.position) : judge.add(batch);
-      batch.position += batch.frame.size;
-    }
-    judge.finish(batch.position);
-    EXPECT_EQ(judge.ranges().at(0).first, Offset(22));
-    EXPECT_EQ(judge.ranges().at(0).end, Offset(40));
-  }
 }
 
 TEST(BatchJudge, DistrustsABaseOffsetThatAZeroedSectorHasLowered) {
@@ -93,28 +62,15 @@ TEST(BatchJudge, DistrustsABaseOffsetThatAZeroedSectorHasLowered) {
   EXPECT_EQ(judge.ranges().front().end, Offset(5000));
 }
 
-TEST(BatchJudge, KeepsABatchBeforeAGapThatNoZeroedSectorExplains) {
-  BatchJudge judge({.base = Offset(0), .end = Offset(26)}, 0, {});
-  ScannedBatch batch{.frame = {.size = 100}, .position = 505};
-  for (const int64_t offset : {22, 25}) {
-    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
-    judge.add(batch);
-    batch.position += batch.frame.size;
-  }
-  judge.finish(batch.position);
-  ASSERT_EQ(judge.ranges().size(), 1U);
-  EXPECT_EQ(judge.ranges().front().end, Offset(22));
-}
-
-TEST(BatchJudge, KeepsABatchBetweenDamageUnlessItsOffsetMayBeZeroed) {
-  for (const int64_t offset : {0, 71}) {
-    BatchJudge judge({.base = Offset(0), .end = Offset(73), .compacted = false}, 0, {});
-    ScannedBatch batch{.frame = {.size = 100}, .position = 503};
+TEST(BatchJudge, KeepsABatchBetweenDamageUnlessASectorEndsInItsOffset) {
+  for (const int64_t position : {503, 490}) {
+    BatchJudge judge({.base = Offset(0), .end = Offset(73)}, 0, {});
+    ScannedBatch batch{.frame = {.size = 100}, .position = position};
     batch.frame.magic = kMagic2;
-    batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
+    batch.frame.base_offset = batch.frame.last_offset = Offset(71);
     judge.add(batch);
     judge.finish(700);
-    EXPECT_EQ(judge.ranges().at(0).end, Offset(offset == 0 ? 73 : 71));
+    EXPECT_EQ(judge.ranges().at(0).end, Offset(position == 503 ? 73 : 71));
   }
 }
 
@@ -135,39 +91,9 @@ TEST(BatchJudge, NeighboursJudgeAnEpochBelowTheLogStartOffset) {
   EXPECT_EQ(judge.ranges()[0].end, Offset(2));
 }
 
-TEST(BatchJudge, TheSameWrongBitInTwoNeighboursIsNoEpoch) {
-  BatchJudge judge({.epochs_end = Offset(0)}, 0, {});
-  ScannedBatch batch{.frame = {.size = 100}};
-  for (const int32_t epoch : {1, 257, 257, 1, 1, 3}) {
-    batch.frame.base_offset = batch.frame.last_offset = Offset(batch.position / batch.frame.size);
-    batch.frame.leader_epoch = LeaderEpoch(epoch);
-    judge.add(batch);
-    batch.position += batch.frame.size;
-  }
-  judge.finish(batch.position);
-  EXPECT_EQ(judge.ranges().at(0).first, Offset(1));
-  EXPECT_EQ(judge.ranges().at(0).end, Offset(3));
-}
-
-TEST(BatchJudge, TrustsNeitherBatchIfEitherMayHaveMadeTheEpochFall) {
-  for (const auto& epochs : {std::vector{0, 2, 0, 2}, std::vector{0, 2, 0}}) {
-    BatchJudge judge({.end = Offset(std::ssize(epochs)), .epochs_end = Offset(0)}, 0, {});
-    ScannedBatch batch{.frame = {.size = 100}};
-    for (const int32_t epoch : epochs) {
-      batch.frame.base_offset = batch.frame.last_offset = Offset(batch.position / batch.frame.size);
-      batch.frame.leader_epoch = LeaderEpoch(epoch);
-      judge.add(batch);
-      batch.position += batch.frame.size;
-    }
-    judge.finish(batch.position);
-    EXPECT_EQ(judge.ranges().at(0).first, Offset(1));
-    EXPECT_EQ(judge.ranges().at(0).end, Offset(3));
-  }
-}
-
 TEST(BatchJudge, ARaisedOffsetDoesNotVouchForTheRaisedOneBeforeIt) {
   for (const int64_t raised : {int64_t{18}, int64_t{1} << 49}) {
-    BatchJudge judge({.compacted = false}, 0, {});
+    BatchJudge judge({.gapless_end = Offset(5)}, 0, {});
     ScannedBatch batch{.frame = {.size = 100}};
     for (const int64_t offset : std::to_array<int64_t>({0, 9, raised, 3, 4})) {
       batch.frame.base_offset = batch.frame.last_offset = Offset(offset);
@@ -182,7 +108,7 @@ TEST(BatchJudge, ARaisedOffsetDoesNotVouchForTheRaisedOneBeforeIt) {
 
 TEST(BatchJudge, TwoOverlappingWrongOffsetsSpareTheBatchesAfterThem) {
   for (const int64_t second : {0, 1, 3, 8}) {
-    BatchJudge judge({.base = Offset(0), .end = Offset(12)}, 0, {});
+    BatchJudge judge({.base = Offset(0), .end = Offset(12), .gapless_end = Offset(12)}, 0, {});
     ScannedBatch batch{.frame = {.size = 100}};
     for (const int64_t offset : std::to_array<int64_t>({8, second, 4, 6, 8, 10})) {
       batch.frame.base_offset = Offset(offset);
@@ -198,7 +124,7 @@ TEST(BatchJudge, TwoOverlappingWrongOffsetsSpareTheBatchesAfterThem) {
 }
 
 TEST(BatchJudge, ABatchWithAWrongEpochKeepsItsOffsetsFromALoweredOne) {
-  JudgeRules rules{.base = Offset(0), .end = Offset(3)};
+  JudgeRules rules{.base = Offset(0), .end = Offset(3), .gapless_end = Offset(3)};
   rules.epochs.assign(LeaderEpoch(0), Offset(0));
   BatchJudge judge(rules, 0, {});
   ScannedBatch batch{.frame = {.size = 100}};
@@ -213,7 +139,7 @@ TEST(BatchJudge, ABatchWithAWrongEpochKeepsItsOffsetsFromALoweredOne) {
 }
 
 TEST(BatchJudge, TrustsNeitherOfTwoWrappersWhoseOffsetsFall) {
-  BatchJudge judge({.base = Offset(0), .end = Offset(40), .compacted = false}, 0, {});
+  BatchJudge judge({.base = Offset(0), .end = Offset(40)}, 0, {});
   ScannedBatch batch{.frame = {.size = 100}};
   batch.frame.magic = 1;
   batch.frame.wrapper = true;
@@ -229,15 +155,14 @@ TEST(BatchJudge, TrustsNeitherOfTwoWrappersWhoseOffsetsFall) {
 
 constexpr int kSweptBatches = 7;
 // The faults from 0 on flip that bit of the base offset.
-constexpr int kBadHeader = -2, kBadChecksum = -1, kOffsetBits = 6;
+constexpr int kBadHeader = -1, kOffsetBits = 6;
 
 // `starts` has the base offset of each batch, and the end. `faults` is by batch.
 void expect_only_intact_batches(const std::vector<int64_t>& starts, const std::map<int, int>& faults,
                                 bool is_last_segment) {
   constexpr int64_t kBytes = 64;
-  JudgeRules rules{.base = Offset(starts.front()), .compacted = false};
-  (is_last_segment ? rules.batch_end : rules.end) = Offset(starts.back());
-  if (is_last_segment) rules.batch_end_position = kSweptBatches * kBytes;
+  JudgeRules rules{.base = Offset(starts.front()), .gapless_end = Offset(starts.back())};
+  if (!is_last_segment) rules.end = Offset(starts.back());
   std::vector<int> accepted;
   BatchJudge judge(rules, 0, {.on_batch = [&](const ScannedBatch& batch) {
                      accepted.push_back(static_cast<int>(batch.position / kBytes));
@@ -250,7 +175,6 @@ void expect_only_intact_batches(const std::vector<int64_t>& starts, const std::m
         Offset(starts[i] ^ (faults.contains(i) && !has_bad_bytes ? 1 << faults.at(i) : 0));
     batch.frame.last_offset = batch.frame.base_offset + (starts[i + 1] - starts[i] - 1);
     has_bad_bytes ? judge.add_bad_bytes(batch.position, "bad") : judge.add(batch);
-    if (has_bad_bytes && faults.at(i) == kBadChecksum) judge.add_damaged(batch.frame, batch.position);
   }
   judge.finish(kSweptBatches * kBytes);
   // Two faults may cost one intact neighbour.

@@ -4,20 +4,6 @@
 
 namespace moldau {
 
-bool IndexJudge::contradicts(const ScannedBatch& batch) const {
-  const auto entry = std::ranges::lower_bound(indexes_.offsets, batch.position, {},
-                                              [](const OffsetEntry& e) { return int64_t{e.position}; });
-  if (batch.frame.magic != kMagic2 || entry == indexes_.offsets.end() || entry->position != batch.position)
-    return false;
-  const Offset indexed = base_ + entry->relative_offset;
-  if (indexed >= batch.frame.base_offset && indexed <= batch.frame.last_offset) return false;
-  if (BatchHeader(batch.header).timestamp_type() != TimestampType::kCreateTime) return false;
-  const auto timed =
-      std::ranges::lower_bound(indexes_.times, batch.frame.max_timestamp, {}, &TimeEntry::timestamp);
-  return timed != indexes_.times.end() &&
-         *timed == TimeEntry{batch.frame.max_timestamp, entry->relative_offset};
-}
-
 void IndexJudge::add(const ScannedBatch& batch) {
   const BatchFrame& frame = batch.frame;
   last_ = frame.last_offset;

@@ -19,8 +19,6 @@ class IndexJudge {
  public:
   IndexJudge(Offset base, SegmentIndexes indexes) : base_(base), indexes_(std::move(indexes)) {}
 
-  // Both indexes give the batch the same other offset. Only this shows a batch that has moved within a gap.
-  bool contradicts(const ScannedBatch& batch) const;
   void add(const ScannedBatch& batch);
 
   // After the last batch:

@@ -13,8 +13,7 @@ enum DamageRowKind : int64_t {
   kDoubtRow = 3,
   kDirtyRow = 4,
   kPresumedRow = 5,
-  kHiddenEpochsRow = 6,
-  kFirstSnapshotRow = 7,
+  kFirstSnapshotRow = 7,  // 6 is taken: release 0.4 wrote it
   // With 0, the log is unverified. Otherwise it is short: of that high watermark, or of an unknown offset if kBeyondAnyOffset.
   kStatusRow = 8,
   kReplacementRow = 9
@@ -117,10 +116,6 @@ void LogDamage::set_dirty_from(Offset offset) {
   changed();
 }
 
-void LogDamage::add_hidden_epochs(Offset range_end) {
-  if (hiding_ends_.insert(range_end).second) changed();
-}
-
 void LogDamage::set_log_start(Offset log_start) {
   log_start_ = log_start;
   if (!ranges_.empty() && ranges_.front().first < log_start) changed();
@@ -137,7 +132,6 @@ void LogDamage::forget(Offset from, Offset end) {
 
 void LogDamage::changed() {
   if (ranges_.empty() || ranges_.front().first >= presumed_end_) presumed_end_ = Offset(0);
-  std::erase_if(hiding_ends_, [&](Offset end) { return !contains(end - 1); });
   ++version_;
   if (listener_) listener_();
 }
@@ -151,7 +145,6 @@ std::vector<DamageRow> LogDamage::rows() const {
   if (doubt_) rows.push_back({kDoubtRow, doubt_->from.value, doubt_->end.value, doubt_->transactions.value});
   if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
-  for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
   if (status_ == LogStatus::kUnverified) rows.push_back({kStatusRow, 0, 0, 0});
   if (status_ >= LogStatus::kShort)
@@ -172,7 +165,6 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
-    if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
     if (row[0] == kStatusRow) damage.status_ = at > Offset(0) ? LogStatus::kShort : LogStatus::kUnverified;
     if (row[0] == kStatusRow && at != kBeyondAnyOffset) damage.lost_high_watermark_ = at;

@@ -21,26 +21,17 @@ namespace moldau {
 
 inline constexpr Offset kBeyondAnyOffset{INT64_MAX};
 
-// What a damaged batch still shows of itself. Any field may be the damaged one.
-struct DamagedHeader {
-  OffsetAndEpoch base;
-  uint32_t stored_crc = 0;
-  std::optional<uint32_t> computed_crc = std::nullopt;
-
-  bool matches(OffsetAndEpoch other, uint32_t crc) const {
-    return other == base && (crc == stored_crc || crc == computed_crc);
-  }
-  bool operator==(const DamagedHeader&) const = default;
-};
+// Two reasons of a DamagedRange whose records are intact.
+inline constexpr std::string_view kWrongLeaderEpoch = "the leader epoch is wrong";
+inline constexpr std::string_view kWrongHeaderSum = "an offset or a leader epoch in this segment has changed";
 
 struct DamagedRange {
   Offset first{0};  // may be below the log start offset
   Offset end{0};    // exclusive. Equal to `first`: stray bytes that hide no record
   Offset segment{0};
   int64_t begin_byte = 0;
-  int64_t end_byte = 0;                                      // equal to begin_byte: the bytes are gone
-  std::string reason;                                        // such as "the checksum is wrong"
-  std::optional<DamagedHeader> first_header = std::nullopt;  // if it can still be read
+  int64_t end_byte = 0;  // equal to begin_byte: the bytes are gone
+  std::string reason;    // such as "the checksum is wrong"
   bool operator==(const DamagedRange&) const = default;
 };
 
@@ -72,9 +63,6 @@ class LogDamage {
   // Nothing proves that the ranges below this offset had records. What no replica has of them was deleted.
   Offset presumed_end() const { return presumed_end_; }
 
-  // A range ends here whose epochs recovery could not learn. If an epoch seems to end here too, it may have ended earlier.
-  bool hides_epochs_before(Offset end) const { return hiding_ends_.contains(end); }
-
   LogStatus status() const { return status_; }
   // The high watermark that the replica had known, if a start found the log to end below it; otherwise 0.
   Offset lost_high_watermark() const { return lost_high_watermark_; }
@@ -104,7 +92,6 @@ class LogDamage {
     return range.first == range.end || range.end <= log_start_;
   }
   void set_presumed_end(Offset end) { presumed_end_ = end; }  // before those ranges are set
-  void add_hidden_epochs(Offset range_end);                   // after that range is set
   void set_log_start(Offset log_start);
   // A repair has brought records that compaction must see again, whatever its checkpoint says.
   Offset dirty_from() const { return dirty_from_; }
@@ -127,7 +114,6 @@ class LogDamage {
   LogStatus status_ = LogStatus::kComplete;
   Offset lost_high_watermark_{0};
   bool lacks_first_snapshot_ = false;
-  std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;
   std::function<void()> listener_;

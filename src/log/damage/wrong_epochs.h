@@ -2,14 +2,11 @@
 #pragma once
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "log/damage/log_damage.h"
 #include "log/state/leader_epochs.h"
 
 namespace moldau {
-
-inline constexpr std::string_view kWrongLeaderEpoch = "the leader epoch is wrong";  // a DamagedRange's reason
 
 // The bytes of `range` with the epochs of `history`. Nullopt unless they are intact batches that fill its offsets.
 std::optional<std::string> with_epochs_of(const LeaderEpochs& history, const DamagedRange& range,

@@ -13,11 +13,6 @@ const ListedSegment* ListedSegments::closed(Offset base) const {
   return listed && listed != &manifest_.segments.back() && listed->size != kUnknownSize ? listed : nullptr;
 }
 
-bool ListedSegments::has_listed_end() const {
-  return log_.segments.active().base == manifest_.segments.back().base &&
-         log_.segments.active().size == manifest_.segments.back().size;
-}
-
 bool ListedSegments::lacks_listed_tail() const {
   const Segment& last = log_.segments.active();
   return is_current() && std::pair(last.base, last.size) <
@@ -48,7 +43,7 @@ io::IoResult<std::vector<Offset>> ListedSegments::indexes_without_segment(Offset
         names_.contains(offset_file_name(*base, kLogSuffix)))
       continue;
     const bool is_first = *base < segments.front().base;
-    if ((is_first ? segments.front().base : segments.end_of(segments.floor(*base))) <= how_.log_start)
+    if ((is_first ? segments.front().base : segments.end_of(segments.floor(*base))) <= plan_.log_start)
       continue;
     TRY_ASSIGN(const io::FileStatus index, log_.files.disk().status(log_.files.path(name)));
     bool lost = index.size > 0;  // on a full disk, retention empties the indexes first
@@ -98,17 +93,9 @@ io::IoStatus ListedSegments::set_aside_unlisted(RemovedBatches& removed) {
 
 io::IoStatus ListedSegments::restore_lost(Offset durable_end) {
   const SegmentSet& segments = log_.segments;
-  std::vector<Offset> lost;
-  if (!is_current()) {
+  std::vector<Offset> lost = plan_.lost;
+  if (plan_.is_imported) {
     TRY_ASSIGN(lost, indexes_without_segment(durable_end));
-  }
-  for (const ListedSegment& listed : manifest_.segments) {
-    const bool is_deleted =
-        listed.base < manifest_.state.local_start && manifest_.end_of(listed) <= manifest_.state.local_start;
-    if (is_deleted || names_.contains(offset_file_name(listed.base, kLogSuffix))) continue;
-    lost.push_back(listed.base);
-    if (!how_.only_copy && (segments.empty() || listed.base > segments.active().base))
-      break;  // a follower fetches its end again
   }
   for (const Offset base : lost) TRY(add_empty_file(base));
   for (const Offset base : lost) {
@@ -144,7 +131,7 @@ void ListedSegments::count_absent(const ManifestMark& mark) {
       names_, [&](const std::string& name) { return parse_manifest_mark_name(name).value_or(mark) != mark; });
 }
 
-io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark, Offset known_end) {
+io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark) {
   const SegmentSet& segments = log_.segments;
   // A follower fetches its end again.
   const bool restores_end =
@@ -153,15 +140,15 @@ io::IoStatus ListedSegments::restore_absent(const ManifestMark& mark, Offset kno
   if (segments.empty()) return {};
   TRY(restore_head(mark.first_segment));
   if (absent_ > 0 || is_overlaid_) TRY(restore_gaps(mark));
-  if (!restores_end || known_end <= mark.last_segment) return {};
-  TRY(add_empty_file(known_end));
+  if (!restores_end || plan_.known_end <= mark.last_segment) return {};
+  TRY(add_empty_file(plan_.known_end));
   record_lost(segments.floor(mark.last_segment), "the file is missing");
   return log_.manifest_update().write({});
 }
 
 io::IoStatus ListedSegments::presume_lost_head() {
   const Offset end = log_.segments.front().base;
-  if (end <= how_.log_start) return {};
+  if (end <= plan_.log_start) return {};
   log_.damage.set_presumed_end(end);
   io::IoStatus restored = restore_head(Offset(0));
   // Only a loaded log's retention can free a full disk.
@@ -171,7 +158,7 @@ io::IoStatus ListedSegments::presume_lost_head() {
 // Each file begins as low as a segment can reach, because the log start offset may lie inside a batch.
 io::IoStatus ListedSegments::restore_head(Offset first) {
   constexpr int kMaxFiles = 1000;
-  for (int i = 0; i < kMaxFiles && log_.segments.front().base > std::max(first, how_.log_start); ++i)
+  for (int i = 0; i < kMaxFiles && log_.segments.front().base > std::max(first, plan_.log_start); ++i)
     TRY(add_unlisted_loss(std::max(first, log_.segments.front().base - int64_t{INT32_MAX})));
   return {};
 }
@@ -181,7 +168,7 @@ io::IoStatus ListedSegments::restore_gaps(const ManifestMark& mark) {
   const SegmentSet& segments = log_.segments;
   for (size_t i = 0; i + 1 < segments.count() && segments[i].base < mark.last_segment; ++i) {
     const Segment& segment = segments[i];
-    if (segments.end_of(i) <= std::max(mark.first_segment, how_.log_start)) continue;
+    if (segments.end_of(i) <= std::max(mark.first_segment, plan_.log_start)) continue;
     if (segment.size == 0) {
       record_lost(i, "the file is missing");
       continue;
@@ -204,7 +191,7 @@ io::IoStatus ListedSegments::check_closed(RemovedBatches& removed) {
     const Segment& segment = log_.segments[i];
     const ListedSegment* listed = closed(segment.base);
     const bool is_recovered =
-        !how_.clean_shutdown && log_.segments.end_of(i) > how_.recovery_point.value_or(Offset(0));
+        !plan_.trusts_files && log_.segments.end_of(i) > plan_.recovery_point.value_or(Offset(0));
     bool suspect = (listed && listed->size != segment.size) ||
                    (!is_recovered && !log_.damage.in_segment(segment.base).empty());
     if (!suspect && !listed && !is_recovered && segment.size == 0) {
@@ -232,6 +219,7 @@ io::IoStatus ListedSegments::examine(size_t index, RemovedBatches& removed) {
     TRY(removed.keep_segment(segment.base));
     TRY(log_.files.disk().open(log_.files.path(segment.base, kLogSuffix), io::OpenMode::kTruncate));
     log_.segments.resize(segment, 0);
+    segment.header_sum.reset();
     if (listed->size > 0) record_lost(index, std::string(kOlderCopy));
     return log_.files.sync_names();
   }
@@ -267,7 +255,7 @@ io::IoStatus ListedSegments::relist(const ReplayedMark& replayed) {
   }
   // A start ignores an epoch without records, so removing it is not worth a write.
   std::optional<EpochEntry> idle_epoch;
-  if (const auto& epochs = manifest_.state.epochs; how_.clean_shutdown && end == manifest_.end &&
+  if (const auto& epochs = manifest_.state.epochs; plan_.trusts_files && end == manifest_.end &&
                                                    end == segments.end() && !epochs.empty() &&
                                                    epochs.back().start == end)
     idle_epoch = epochs.back();

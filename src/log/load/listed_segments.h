@@ -5,6 +5,7 @@
 #include <string>
 
 #include "log/load/log_open.h"
+#include "log/manifest/load_plan.h"
 #include "log/parts/log_parts.h"
 
 namespace moldau {
@@ -12,14 +13,12 @@ namespace moldau {
 class ListedSegments {
  public:
   // `names` are the directory's files.
-  ListedSegments(LogParts& log, const LogOpen& how, std::set<std::string>& names)
-      : log_(log), how_(how), names_(names) {}
+  ListedSegments(LogParts& log, const LogOpen& how, const LoadPlan& plan, std::set<std::string>& names)
+      : log_(log), how_(how), plan_(plan), names_(names) {}
 
   bool is_current() const { return !manifest_.segments.empty(); }
   const LogManifest& manifest() const { return manifest_; }
   const ListedSegment* closed(Offset base) const;  // null unless its final size is listed
-  // Whether the last segment is the listed one, with the listed size.
-  bool has_listed_end() const;
   bool lacks_listed_tail() const;
 
   // Before the segments are loaded: a file between two listed segments was merged into the first.
@@ -28,7 +27,7 @@ class ListedSegments {
   io::IoStatus restore_lost(Offset durable_end);
   // If the manifest is lost, its mark tells how many segments are. Call the first before any file changes.
   void count_absent(const ManifestMark& mark);
-  io::IoStatus restore_absent(const ManifestMark& mark, Offset known_end);
+  io::IoStatus restore_absent(const ManifestMark& mark);
   // Without a mark: offsets between the stored log start offset and the first segment are presumed lost.
   io::IoStatus presume_lost_head();
   // Examines the closed segments that had damage, or whose size has changed.
@@ -48,6 +47,7 @@ class ListedSegments {
 
   LogParts& log_;
   const LogOpen& how_;
+  const LoadPlan& plan_;
   std::set<std::string>& names_;
   const LogManifest& manifest_ = log_.manifest->content();
   bool is_overlaid_ = false;  // an old copy has brought its mark, and may have shortened a segment

@@ -56,12 +56,19 @@ Status LogLoader::load(LogTruncator& truncator) {
                 shortage_of(loaded.error()));
   }
   Status restored = truncator.restore_active(how_.now_ms);
+  if (const auto from = restored ? start_of_changed_tail() : std::nullopt) {
+    warn("an offset or a leader epoch has changed since the crash; fetching the records from offset " +
+         std::to_string(from->value) + " again");
+    log_.damage.lower_status(LogStatus::kShort);
+    restored = truncator.truncate_to(*from, how_.now_ms, TruncatedBatches::kKeep);
+  }
   if (!restored && how_.shortage) *how_.shortage = log_.files.shortage();
   TRY(restored);
   // The next segment's name preserves the log end offset. Without space for it, the repair rolls.
   if (const Offset base = log_.segments.active().base;
       log_.segments.end() > base && !log_.damage.in_segment(base).empty())
     (void)begin_segment(log_, log_.segments.end(), how_.now_ms);
+  log_.check_invariants();
   log_.segments.close_files();
   log_.files.witness() = how_.witness;
   return {};
@@ -76,47 +83,77 @@ io::IoStatus LogLoader::load_files() {
   if (manifest_lost_) {
     warn("the manifest is missing, damaged or an old copy; rebuilding it from the directory");
     listed_.count_absent(mark);
-    how_.log_start = std::max(how_.log_start, mark.log_start);
   }
   const Offset deleted_below = end_of_deleted_segments(names_);
   replayed_ = last_replayed(names_);
-  how_.journaled_end = std::max(how_.journaled_end, replayed_.end);
   TRY(tidy());
   TRY_ASSIGN(const Format3Files older, read_format3_files(log_.files, names_));
   TRY(listed_.set_aside_unlisted(removed_));
   TRY(find_segments());
   if (listed_.manifest().restart) TRY(complete_restart());
-  adopt_manifest(older);
-  TRY(listed_.restore_lost(std::max(durable_end_, how_.cleaned_to.value_or(Offset(0)))));
-  TRY(remove_orphans());
-  TRY(listed_.is_current() ? adopt_listed_epochs() : read_epochs());
-  if (manifest_lost_) TRY(listed_.restore_absent(mark, known_end_));
-  if (found == ManifestFile::Found::kUnmarked)
-    TRY(keep_log_start(std::max(deleted_below, older.deleted_below)));
-  TRY(sync_interrupted_repairs(log_));
-  TRY(listed_.check_closed(removed_));
-  // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
-  if (how_.never_compacted) contiguous_from_ = how_.recovery_point.value_or(Offset(0));
-  if (is_planted(PlantedBug::kRecoveryTruncatesAtGap) && !log_.options.cleanup_compact && how_.recovery_point)
-    contiguous_from_ = std::max(*how_.recovery_point, how_.cleaned_to.value_or(Offset(0)));
-  if (log_.segments.empty()) TRY(start_empty(std::max(how_.log_start, listed_.manifest().state.local_start)));
-  TRY(how_.clean_shutdown ? load_clean() : recover());
-  TRY(finish());
-  TRY(listed_.relist(replayed_));
+
+  const DirectoryFacts facts = read_facts();
+  LogManifest manifest = listed_.manifest();
+  if (found != ManifestFile::Found::kCurrent) {
+    TRY_ASSIGN(ImportedClues clues, read_clues(older, deleted_below));
+    manifest = import_manifest(facts, std::move(clues));
+  }
+  plan_ = plan_load(manifest, facts);
+  TRY(apply_plan(manifest, mark));
   TRY(remove_replayed_marks(log_.files, names_));
   return remove_names(older.names);
 }
 
-// Absent files are no reason to raise the log start offset: as a leader, this log would make the others delete their copies.
-// Kafka's checkpoint omits a log that starts with a segment, but its epochs begin there.
-io::IoStatus LogLoader::keep_log_start(Offset deleted_below) {
-  if (!how_.is_replicated || log_.segments.empty() || log_.options.may_be_remote()) return {};
-  if (!log_.epochs.unwritten()) {
-    const auto first = log_.epochs->earliest();
-    deleted_below = std::max(deleted_below, first ? first->start : kBeyondAnyOffset);
+DirectoryFacts LogLoader::read_facts() const {
+  DirectoryFacts facts{.clean_shutdown = how_.clean_shutdown,
+                       .recovery_point = how_.recovery_point,
+                       .journaled_end = std::max(how_.journaled_end, replayed_.end),
+                       .witnessed_end = how_.witnessed.end,
+                       .only_copy = how_.only_copy};
+  for (size_t i = 0; i < log_.segments.count(); ++i) facts.segments.push_back(log_.segments.listed(i));
+  return facts;
+}
+
+io::IoResult<ImportedClues> LogLoader::read_clues(const Format3Files& older, Offset deleted_below) {
+  TRY(read_epochs());
+  ImportedClues clues{.log_start = how_.log_start,
+                      .cleaned_to = how_.cleaned_to,
+                      .truncating_to = older.truncating_to,
+                      .damage = older.damage.value_or(listed_.manifest().state.damage)};
+  if (manifest_lost_) {
+    clues.log_start = std::max(clues.log_start, log_.manifest->mark()->log_start);
+  } else if (how_.is_replicated && !log_.options.may_be_remote()) {
+    clues.deleted_below = std::max(deleted_below, older.deleted_below);
+    // Kafka's checkpoint omits a log that starts with a segment, but its epochs begin there.
+    if (const auto first = log_.epochs->earliest(); !log_.epochs.unwritten())
+      clues.deleted_below = std::max(clues.deleted_below, first ? first->start : kBeyondAnyOffset);
   }
-  how_.log_start = std::max(how_.log_start, std::min(deleted_below, log_.segments.front().base));
-  return listed_.presume_lost_head();
+  return clues;
+}
+
+io::IoStatus LogLoader::apply_plan(const LogManifest& manifest, const ManifestMark& mark) {
+  const std::optional<Offset> cleaned_to = manifest.state.cleaned_to;
+  log_.damage = LogDamage::from_rows(manifest.state.damage);
+  log_.damage.lower_status(how_.status);
+  if (cleaned_to) log_.segments.set_cleaned_to(std::min(*cleaned_to, log_.damage.dirty_from()));
+  TRY(listed_.restore_lost(std::max(plan_.durable_end, cleaned_to.value_or(Offset(0)))));
+  TRY(remove_orphans());
+  TRY(plan_.is_imported ? rebuild_unread_epochs() : adopt_listed_epochs());
+  if (manifest_lost_)
+    TRY(listed_.restore_absent(mark));
+  else if (plan_.is_imported && how_.is_replicated && !log_.segments.empty() && !log_.options.may_be_remote())
+    TRY(listed_.presume_lost_head());
+  TRY(sync_interrupted_repairs(log_));
+  TRY(listed_.check_closed(removed_));
+  // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
+  if (how_.never_compacted) contiguous_from_ = plan_.recovery_point.value_or(Offset(0));
+  if (is_planted(PlantedBug::kRecoveryTruncatesAtGap) && !log_.options.cleanup_compact &&
+      plan_.recovery_point)
+    contiguous_from_ = std::max(*plan_.recovery_point, cleaned_to.value_or(Offset(0)));
+  if (log_.segments.empty()) TRY(start_empty(std::max(plan_.log_start, manifest.state.local_start)));
+  TRY(plan_.trusts_files ? load_clean() : recover());
+  TRY(finish());
+  return listed_.relist(replayed_);
 }
 
 io::IoStatus LogLoader::complete_restart() {
@@ -130,26 +167,6 @@ io::IoStatus LogLoader::complete_restart() {
   return find_segments();
 }
 
-// Decides how far the log was durable, and which of Kafka's checkpoints count.
-void LogLoader::adopt_manifest(const Format3Files& older) {
-  const LogManifest& manifest = listed_.manifest();
-  log_.damage =
-      LogDamage::from_rows(older.damage && !listed_.is_current() ? *older.damage : manifest.state.damage);
-  log_.damage.lower_status(how_.status);
-  const Offset checkpoint = how_.recovery_point.value_or(Offset(0));
-  const Offset limit = manifest.truncated ? manifest.end : older.truncating_to.value_or(kBeyondAnyOffset);
-  known_end_ = std::max({std::min(checkpoint, limit), manifest.end, how_.journaled_end, how_.witnessed.end});
-  durable_end_ = how_.clean_shutdown && !listed_.is_current() ? kBeyondAnyOffset : known_end_;
-  if (listed_.is_current()) {
-    how_.log_start = manifest.state.log_start;
-    how_.cleaned_to = manifest.state.cleaned_to;
-    how_.clean_shutdown = how_.clean_shutdown && !log_.segments.empty() && listed_.has_listed_end();
-    if (how_.clean_shutdown) known_end_ = durable_end_ = manifest.end;
-    how_.recovery_point = how_.clean_shutdown ? manifest.end : std::min(checkpoint, manifest.end);
-  }
-  if (how_.cleaned_to) log_.segments.set_cleaned_to(std::min(*how_.cleaned_to, log_.damage.dirty_from()));
-}
-
 io::IoStatus LogLoader::adopt_listed_epochs() {
   const LogManifest& manifest = listed_.manifest();
   log_.epochs.clear();
@@ -157,12 +174,15 @@ io::IoStatus LogLoader::adopt_listed_epochs() {
   const std::string wanted = format_leader_epochs(manifest.state.epochs);
   if (files_.read_whole(path(kLeaderEpochFile)).value_or("") == wanted) {
     log_.epochs.mark_written(log_.epochs.version());
-  } else if (how_.clean_shutdown) {  // after a crash the file may lag, and the next flush writes it
+  } else if (plan_.trusts_files) {  // after a crash the file may lag, and the next flush writes it
     warn(std::string(kLeaderEpochFile) + " is rebuilt: it differs from the manifest");
     const auto written = files_.replace(path(kLeaderEpochFile), as_bytes(wanted));
     if (!written && !may_heal(written.error())) return written;
   }
-  log_.epochs.truncate_from_end(std::max(manifest.end, manifest.state.local_start));
+  // A damaged range was listed together with its epochs, also if its records had not been flushed.
+  const auto ranges = log_.damage.ranges();
+  log_.epochs.truncate_from_end(
+      std::max({manifest.end, manifest.state.local_start, ranges.empty() ? Offset(0) : ranges.back().end}));
   return {};
 }
 
@@ -285,6 +305,8 @@ io::IoStatus LogLoader::find_segments() {
     segment->size = status.size;
     segment->touched_ms = status.modified_ms;
     segment->created_ms = how_.now_ms;
+    if (const ListedSegment* listed = listed_.manifest().find(*offset); listed && listed->size == status.size)
+      segment->header_sum = listed->header_sum;
     if (!has(*segment, kTxnIndexSuffix)) segment->txn_entries = 0;
     log_.segments.add(std::move(segment));
   }
@@ -317,16 +339,22 @@ io::IoStatus LogLoader::read_epochs() {
     log_.epochs.mark_written(log_.epochs.version());
     return {};
   }
-  if (!entries) log_.epochs.clear();
-  const bool has_records = !log_.segments.empty() && log_.segments.bytes() > 0;
-  if (entries || !has_records) return {};
+  if (entries) return {};
+  log_.epochs.clear();
+  epochs_problem_ = entries.error().message;
+  has_epochs_file_ = text.has_value();
+  return {};
+}
+
+io::IoStatus LogLoader::rebuild_unread_epochs() {
+  if (epochs_problem_.empty() || log_.segments.bytes() == 0) return {};
   // The first flush writes the file, so a log that crashed before that has none.
-  const bool never_flushed = !how_.clean_shutdown && how_.recovery_point.value_or(Offset(0)) == Offset(0);
-  if (text || !never_flushed)
-    warn(std::string(kLeaderEpochFile) + " is rebuilt from the records: " + entries.error().message);
+  const bool never_flushed = !plan_.trusts_files && plan_.recovery_point.value_or(Offset(0)) == Offset(0);
+  if (has_epochs_file_ || !never_flushed)
+    warn(std::string(kLeaderEpochFile) + " is rebuilt from the records: " + epochs_problem_);
   // An unclean stop scans the last segments anyway; the ones before are read for their epochs alone.
-  const size_t scanned = how_.clean_shutdown ? log_.segments.count()
-                                             : log_.segments.floor(how_.recovery_point.value_or(Offset(0)));
+  const size_t scanned = plan_.trusts_files ? log_.segments.count()
+                                            : log_.segments.floor(plan_.recovery_point.value_or(Offset(0)));
   return rebuild_epochs(scanned);
 }
 
@@ -364,6 +392,7 @@ io::IoStatus LogLoader::start_empty(Offset at) {
   names_.insert(offset_file_name(at, kLogSuffix));
   segment->touched_ms = how_.now_ms;
   segment->txn_entries = 0;
+  segment->header_sum = HeaderSum();
   log_.segments.add(std::move(segment));
   // Durable from the first: were a later segment's name to survive without it, the log would seem to begin there.
   return files_.sync_dir(how_.directory);
@@ -388,8 +417,8 @@ io::IoStatus LogLoader::remove_stray_snapshots() {
 
 io::IoStatus LogLoader::finish() {
   LogParts& log = log_;
-  Offset log_start = how_.log_start;
-  if (log_start > log.segments.end() && how_.clean_shutdown && !listed_.is_current()) {
+  Offset log_start = plan_.log_start;
+  if (log_start > log.segments.end() && plan_.trusts_files && plan_.is_imported) {
     // After a clean stop that can't be: the checkpoint is wrong, not the records.
     warn("the checkpointed log start " + std::to_string(log_start.value) +
          " is ignored: it is beyond log end " + std::to_string(log.segments.end().value));
@@ -410,18 +439,18 @@ io::IoStatus LogLoader::finish() {
                                         std::min(listed_.manifest().state.local_start, log.segments.end())));
   // Without a checkpoint, the epochs show where the remote part begins, unless they were rebuilt from the local segments.
   if (const auto first = log.epochs->earliest();
-      !listed_.is_current() && log_start == Offset(0) && first && first->start < log.segments.local_start())
+      plan_.is_imported && log_start == Offset(0) && first && first->start < log.segments.local_start())
     log_start = first->start;
-  const bool has_remote_part = log.options.tiered() || (log.options.may_be_remote() && listed_.is_current());
+  const bool has_remote_part = log.options.tiered() || (log.options.may_be_remote() && !plan_.is_imported);
   log.segments.set_log_start(has_remote_part ? log_start : std::max(log_start, log.segments.local_start()));
   const Offset checkpoint =
-      how_.clean_shutdown ? log.segments.end() : how_.recovery_point.value_or(Offset(0));
+      plan_.trusts_files ? log.segments.end() : plan_.recovery_point.value_or(Offset(0));
   log.durable.recovery_point = std::min(checkpoint, log.segments.end());
   if (log.segments.cleaned_to())
     log.segments.set_cleaned_to(
         std::min(*log.segments.cleaned_to(), log.segments.end()));  // what comes next is dirty
   log.epochs.truncate_from_end(log.segments.end());
-  if (!listed_.is_current()) TRY(check_last_epochs());
+  if (plan_.is_imported) TRY(check_last_epochs());
   TRY(complete_epochs());
   log.epochs.truncate_from_start(log.segments.log_start());
   return {};
@@ -480,7 +509,7 @@ io::IoStatus LogLoader::complete_epochs() {
     if (log.epochs->epoch_for_offset((*first)->base_offset)) return {};  // only a gap lies before the history
     break;
   }
-  const LeaderEpochs listed = listed_.is_current() ? *log.epochs : LeaderEpochs();
+  const LeaderEpochs listed = !plan_.is_imported ? *log.epochs : LeaderEpochs();
   log.epochs.clear();
   TRY(rebuild_epochs(log.segments.count()));
   if (!listed.empty()) log.epochs.truncate_from_end(listed.earliest()->start);

@@ -1,8 +1,8 @@
 // LogLoader: opens a log's directory. Blocking; one use. docs/internals/storage.md tells the same for the person who looks at
 // the files.
 //
-//   tidy        removes what earlier processes meant to remove, completes or drops an interrupted compaction
-//   find        the segments, their sizes, which index files are missing; the manifest shows what is lost
+//   tidy        removes what earlier processes meant to remove, completes or drops an interrupted compaction or restart
+//   read, plan  finds the segments and their sizes; plan_load() compares them with the manifest, which shows what is lost
 //   clean stop  trusts the files; looks only at the active segment's tail
 //   otherwise   scans from the segment of the recovery point on, cuts at the first invalid batch that wasn't durable, and rebuilds
 //               what follows from the batches: indexes, epochs, producers' state
@@ -11,7 +11,6 @@
 #include <string>
 #include <vector>
 
-#include "log/load/epoch_evidence.h"
 #include "log/load/format3_files.h"
 #include "log/load/listed_segments.h"
 #include "log/load/log_open.h"
@@ -39,11 +38,13 @@ class LogLoader {
   io::IoStatus remove_replaced(const std::string& swap);
   io::IoStatus find_segments();
   io::IoStatus remove_orphans();
-  io::IoStatus keep_log_start(Offset deleted_below);
   io::IoStatus complete_restart();
-  void adopt_manifest(const Format3Files& older);
+  DirectoryFacts read_facts() const;
+  io::IoResult<ImportedClues> read_clues(const Format3Files& older, Offset deleted_below);
+  io::IoStatus apply_plan(const LogManifest& manifest, const ManifestMark& mark);
   io::IoStatus adopt_listed_epochs();
   io::IoStatus read_epochs();
+  io::IoStatus rebuild_unread_epochs();
 
   io::IoStatus load_clean();
   io::IoStatus recover();
@@ -52,7 +53,8 @@ class LogLoader {
                                         const std::function<void(const ScannedBatch&)>& visit);
   JudgeRules recovery_rules(size_t index, LeaderEpoch epoch_before) const;
   bool ends_at_witness() const;
-  EpochEvidence epoch_evidence() const;
+  std::optional<Offset> start_of_changed_tail() const;
+  void keep_header_sum(Segment& segment, const HeaderSum& all, const HeaderSum& unlisted);
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   io::IoResult<bool> hole_after(size_t index, Offset next);
@@ -79,16 +81,18 @@ class LogLoader {
   void warn(const std::string& line) { log_.files.warn(line); }
 
   io::FileSystem& files_;
-  LogOpen how_;  // as the manifest corrects it
+  const LogOpen& how_;
+  LoadPlan plan_;
   LogParts& log_;
   RemovedBatches removed_{files_, log_.files.logger(), how_.directory, how_.now_ms};
   std::set<std::string> names_;  // of the files in the directory
-  Offset durable_end_{0};        // bad bytes below it are damage, not a torn write
+  Offset untorn_end_{0};         // in the only copy, bad bytes below it do not look like a torn write
   ReplayedMark replayed_;
-  Offset known_end_{0};  // the log has reached this far
+  std::string epochs_problem_;  // with Kafka's file, which is then rebuilt
+  bool has_epochs_file_ = false;
   LeaderEpochs stored_epochs_;
   int64_t lone_epochs_ = 0;  // so many of the last batches each began an epoch
-  ListedSegments listed_{log_, how_, names_};
+  ListedSegments listed_{log_, how_, plan_, names_};
   RecoveryProgress progress_;
   Offset contiguous_from_{std::numeric_limits<int64_t>::max()};  // see ScanRules
   bool manifest_lost_ = false;

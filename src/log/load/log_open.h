@@ -38,7 +38,9 @@ struct LogOpen {
   ManifestScope manifest_scope = ManifestScope::kEverything;
   // No other replica is known to have the last records. If they are lost, their offsets stay in the log as a damaged range.
   bool only_copy = false;
-  bool is_replicated = false;               // other replicas may follow its log start offset
+  bool is_replicated = false;  // other replicas may follow its log start offset
+  // The partition's. An unflushed batch with a later epoch is damaged, and would win every election.
+  LeaderEpoch max_epoch{INT32_MAX};
   LogStatus status = LogStatus::kComplete;  // for a new log
 };
 

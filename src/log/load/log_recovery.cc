@@ -3,22 +3,12 @@
 
 #include "base/assert.h"
 #include "base/simulation_hooks.h"
-#include "log/damage/wrong_epochs.h"
 #include "log/load/log_loader.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
 #include "log/walk/torn_write.h"
 
 namespace moldau {
-namespace {
-
-// Whether the witness tells the epoch of the record before `end`.
-bool witnesses_epoch_before(const LogExtent& witnessed, const LeaderEpochs& epochs, Offset end) {
-  return witnessed.epoch_start >= Offset(0) &&
-         epochs.epoch_for_offset(end - 1) >= LeaderEpoch(witnessed.last_epoch.value - 1);
-}
-
-}  // namespace
 
 bool LogLoader::report(int64_t bytes) {
   progress_.bytes_done += bytes;
@@ -176,9 +166,9 @@ io::IoStatus LogLoader::load_clean() {
     return recover();
   }
   // A clean stop leaves the recovery point and a snapshot at the log end.
-  const bool knows_end = listed_.is_current() || (!log.producers.snapshots().empty() &&
-                                                  log.producers.snapshots().back() == how_.recovery_point);
-  const bool ends_elsewhere = active.size > 0 && knows_end && end.next != how_.recovery_point;
+  const bool knows_end = !plan_.is_imported || (!log.producers.snapshots().empty() &&
+                                                log.producers.snapshots().back() == plan_.recovery_point);
+  const bool ends_elsewhere = active.size > 0 && knows_end && end.next != plan_.recovery_point;
   if (ends_elsewhere || !log.damage.in_segment(active.base).empty()) return recover();
   log.segments.set_end(std::max(end.next, active.base));
   for (size_t i = 0; i <= last; ++i) {
@@ -199,6 +189,7 @@ io::IoStatus LogLoader::load_clean() {
 void LogLoader::make_active_grow() {
   Segment& active = log_.segments.active();
   active.jitter_ms = log_.segments.draw_jitter(log_.options);
+  if (active.size == 0) active.header_sum = HeaderSum();
   if (active.growing) return;
   ASSERT(active.offset_entries != kUnknownEntries && active.time_entries != kUnknownEntries,
          "the indexes were counted or written");
@@ -215,7 +206,9 @@ io::IoResult<bool> LogLoader::hole_after(size_t index, Offset next) {
   if (index + 1 == log_.segments.count()) return false;
   const Offset base = log_.segments[index + 1].base;
   if (listed_.closed(log_.segments[index].base)) return false;  // its size was compared
-  if (base <= next || how_.clean_shutdown || base <= how_.cleaned_to.value_or(Offset(0))) return false;
+  if (base <= next || plan_.trusts_files ||
+      base <= (plan_.is_imported ? how_.cleaned_to : listed_.manifest().state.cleaned_to).value_or(Offset(0)))
+    return false;
   if (base - next > INT32_MAX / 2) return false;  // a copied gap that was too wide to lie inside a segment
   if (next >= contiguous_from_ || log_.producers.snapshots().empty() ||
       log_.producers.snapshots().back() < base)
@@ -247,7 +240,7 @@ io::IoStatus LogLoader::remove_damage(size_t index, const ScanEnd& end) {
 
 io::IoStatus LogLoader::recover() {
   LogParts& log = log_;
-  const size_t first = log.segments.floor(how_.recovery_point.value_or(Offset(0)));
+  const size_t first = log.segments.floor(plan_.recovery_point.value_or(Offset(0)));
   progress_ = {.segments_total = static_cast<int32_t>(log.segments.count() - first)};
   for (size_t i = first; i < log.segments.count(); ++i) progress_.bytes_total += log.segments[i].size;
   for (size_t i = 0; i < first; ++i) {
@@ -278,30 +271,54 @@ io::IoStatus LogLoader::recover() {
   return {};
 }
 
-EpochEvidence LogLoader::epoch_evidence() const {
-  // The bytes are noted last, so they show that the epoch belongs to this end.
-  const bool is_whole = ends_at_witness() && log_.segments.bytes() == how_.witnessed.bytes;
-  return {stored_epochs_, listed_.is_current() ? listed_.manifest().end : Offset(0),
-          is_whole ? how_.witnessed : LogExtent{}};
+// After a crash, the witness has the header sum of the last segment. If that differs, nothing shows which unflushed batch has changed.
+std::optional<Offset> LogLoader::start_of_changed_tail() const {
+  const SegmentSet& segments = log_.segments;
+  const Segment& last =
+      segments[segments.count() - (segments.count() > 1 && segments.active().size == 0 ? 2 : 1)];
+  // The bytes are noted last, so they show that the sum belongs to this end.
+  if (how_.only_copy || segments.bytes() != how_.witnessed.bytes || how_.witnessed.header_sum == 0 ||
+      !last.header_sum || last.header_sum->checksum == how_.witnessed.header_sum)
+    return std::nullopt;
+  const Offset from = std::max(listed_.manifest().end, last.base);
+  return from < segments.end() ? std::optional(from) : std::nullopt;
+}
+
+// The listed part keeps its listed sum, so that the next check notices what has changed there.
+void LogLoader::keep_header_sum(Segment& segment, const HeaderSum& all, const HeaderSum& unlisted) {
+  const ListedSegment* listed = listed_.manifest().find(segment.base);
+  const std::vector<DamagedRange> ranges = log_.damage.in_segment(segment.base);
+  if (listed && listed->header_sum && listed->size <= segment.size &&
+      (ranges.empty() || ranges.back().end_byte <= listed->size))
+    segment.header_sum = *listed->header_sum + unlisted;
+  else
+    segment.header_sum = ranges.empty() ? std::optional(all) : std::nullopt;
 }
 
 // Whether the log ended exactly there, apart from a write that had not returned. A truncation notes no bytes.
 bool LogLoader::ends_at_witness() const {
-  return listed_.is_current() && how_.witnessed.bytes > 0 && how_.witnessed.end == known_end_;
+  return !plan_.is_imported && how_.witnessed.bytes > 0 && how_.witnessed.end == plan_.known_end;
 }
 
 JudgeRules LogLoader::recovery_rules(size_t index, LeaderEpoch epoch_before) const {
   const LogManifest& manifest = listed_.manifest();
   JudgeRules rules = LogExaminer::rules(log_, index);
   rules.epochs = stored_epochs_;
-  rules.epochs_end =
-      stored_epochs_.empty() ? Offset(0) : std::max(manifest.end, how_.recovery_point.value_or(Offset(0)));
+  const Offset damage_end = rules.known.empty() ? Offset(0) : rules.known.back().end;
+  rules.epochs_end = stored_epochs_.empty()
+                         ? Offset(0)
+                         : std::max({manifest.end, plan_.recovery_point.value_or(Offset(0)),
+                                     plan_.is_imported ? Offset(0) : damage_end});
   rules.epoch_before = epoch_before;
+  rules.max_epoch = how_.max_epoch;
+  const ListedSegment* listed = manifest.find(rules.base);
+  if (listed && listed->header_sum && listed->header_sum->offsets == manifest.end_of(*listed) - rules.base)
+    rules.gapless_end = manifest.end_of(*listed);
   if (index + 1 < log_.segments.count()) return rules;
-  rules.end = ends_at_witness() ? known_end_ : kBeyondAnyOffset;
-  if (listed_.is_current() && manifest.segments.back().base == rules.base && manifest.end == known_end_)
-    rules.batch_end_position = manifest.segments.back().size;
-  if (rules.batch_end_position >= 0 || how_.clean_shutdown || !rules.compacted) rules.batch_end = known_end_;
+  const bool has_listed_end =
+      listed && listed == &manifest.segments.back() && listed->size == log_.segments[index].size;
+  rules.end = ends_at_witness() || (has_listed_end && manifest.end == plan_.known_end) ? plan_.known_end
+                                                                                       : kBeyondAnyOffset;
   return rules;
 }
 
@@ -312,13 +329,12 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
   const bool is_last = index + 1 == log_.segments.count();
   const JudgeRules judging = recovery_rules(index, rules.epoch_before);
   const Offset damage_end = judging.known.empty() ? Offset(0) : judging.known.back().end;
-  const Offset durable_end = std::max(durable_end_, damage_end);
+  const Offset durable_end = std::max({plan_.durable_end, untorn_end_, damage_end});
   ScanEnd end{.next = rules.next, .epoch = rules.epoch_before};
   if (segment.base >= durable_end) return end;
 
   LogExaminer examiner(log_);
   std::vector<DamagedRange> ranges;
-  const EpochEvidence evidence = epoch_evidence();
   std::optional<DamagedRange> tail;
   bool stopped = false;
   const auto keep = [&](const DamagedRange& range) {
@@ -327,11 +343,6 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
     for (const EpochEntry& entry : stored_epochs_.entries())
       if (entry.start >= range.first && entry.start < std::min(range.end, judging.epochs_end))
         log_.epochs.assign(entry.epoch, entry.start);
-    // An epoch may have begun since the last flush. Without it, this log would contradict the intact ones.
-    const Offset start = how_.witnessed.epoch_start;
-    if (start >= range.first && start < range.end && ends_at_witness() &&
-        log_.epochs->epoch_for_offset(range.end - 1) < how_.witnessed.last_epoch)
-      log_.epochs.assign(how_.witnessed.last_epoch, start);
     end.valid_bytes = range.end_byte, end.next = range.end;
   };
   const auto on_batch = [&](const ScannedBatch& batch) {
@@ -339,15 +350,6 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
               (end.next >= durable_end && (ranges.empty() || ranges.back().end_byte < batch.position)) ||
               (end.next >= contiguous_from_ && batch.frame.base_offset != end.next);
     if (stopped) return;
-    stopped = is_last && evidence.is_wrong_last_batch(batch.frame);
-    if (stopped) {
-      tail = {batch.frame.base_offset, known_end_,   segment.base,
-              batch.position,          segment.size, std::string(kWrongLeaderEpoch)};
-      return;
-    }
-    if (evidence.has_unknown_epoch(batch.frame, *log_.epochs))
-      return keep({batch.frame.base_offset, batch.frame.next_offset(), segment.base, batch.position,
-                   batch.end_position(), std::string(kWrongLeaderEpoch)});
     visit(batch);
     end.valid_bytes = batch.end_position(), end.next = batch.frame.next_offset();
     // Not the maximum: a raised epoch must not make all later segments look stale.
@@ -378,10 +380,10 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
   if (!stopped && is_short && next < durable_end)
     tail = {next, next, segment.base, segment.size, segment.size, "the file is too short"};
   if (tail) {
-    tail->end = std::max(known_end_, damage_end);
+    tail->end = std::max(plan_.known_end, damage_end);
     if (how_.only_copy && tail->end > tail->first)
       keep(*tail);
-    else if (std::max(listed_.manifest().end, how_.journaled_end) > next)
+    else if (std::max({listed_.manifest().end, how_.journaled_end, replayed_.end}) > next)
       log_.damage.lower_status(LogStatus::kShort);
     if (end.valid_bytes < segment.size) end.problem = tail->reason;
   } else if (!stopped && next < durable_end) {
@@ -390,33 +392,34 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
       keep({next, rules.next_segment, segment.base, segment.size, segment.size, "the batches are missing"});
   }
   examiner.record(index, ranges);
-  for (const DamagedRange& range : ranges)
-    if (range.end > judging.epochs_end &&
-        !(ends_at_witness() && witnesses_epoch_before(how_.witnessed, *log_.epochs, range.end)))
-      log_.damage.add_hidden_epochs(range.end);
   return end;
 }
 
 io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, LeaderEpoch epoch) {
   Segment& segment = log_.segments[index];
   TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, kLogSuffix), io::OpenMode::kRead));
-  ScanRules rules{
-      .base = segment.base, .contiguous_from = contiguous_from_, .epoch_before = epoch, .next = next};
-  if (how_.recovery_point) rules.epochs_from = *how_.recovery_point;
+  ScanRules rules{.base = segment.base,
+                  .contiguous_from = contiguous_from_,
+                  .epoch_before = epoch,
+                  .max_epoch = how_.max_epoch,
+                  .next = next};
+  if (plan_.recovery_point) rules.epochs_from = *plan_.recovery_point;
   if (index + 1 < log_.segments.count()) rules.next_segment = log_.segments[index + 1].base;
   rules.progress = [&](int64_t bytes) { return report(bytes); };
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;
-  const EpochEvidence evidence = epoch_evidence();
+  const ListedSegment* listed = listed_.manifest().find(segment.base);
+  HeaderSum unlisted;
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
     BatchFrame frame = batch.frame;
-    frame.leader_epoch = evidence.epoch_of(frame);
-    if (frame.leader_epoch != batch.frame.leader_epoch && evidence.adjoins_last_change(frame))
-      log_.damage.suspect(segment.base);
+    if (listed && batch.position >= listed->size) unlisted.add(frame);
+    if (frame.leader_epoch.value >= 0 &&
+        frame.last_offset < listed_.manifest().end)  // the manifest overrules the batch
+      frame.leader_epoch = stored_epochs_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
     take_epoch(frame);
     // The earlier process may have seen a sync of these bytes fail (S4).
-    if (batch.frame.last_offset >= how_.recovery_point.value_or(Offset(0)))
+    if (batch.frame.last_offset >= plan_.recovery_point.value_or(Offset(0)))
       segment.unsynced_from = std::min(segment.unsynced_from, batch.position);
     log_.producers.replay(batch, how_.now_ms, &aborted);
   };
@@ -429,8 +432,8 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   if (how_.only_copy && !end.problem.empty()) {
     TRY_ASSIGN(const Offset damage_end,
                end_of_untorn_damage(*file, recovery_rules(index, epoch), end.valid_bytes));
-    if (damage_end > durable_end_) {
-      durable_end_ = damage_end;
+    if (damage_end > std::max(plan_.durable_end, untorn_end_)) {
+      untorn_end_ = damage_end;
       progress_.bytes_total += end.valid_bytes;
       log_.epochs.truncate_from_end(segment.base);
       TRY(reload_producers(log_, segment.base, how_.now_ms));
@@ -439,9 +442,10 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   }
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
   TRY(remove_damage(index, end));  // first, because the old index may be the evidence
+  keep_header_sum(segment, indexes.header_sum, unlisted);
   TRY(keep_damage(index, indexes));
   auto written = write_indexes(segment, indexes);
-  if (!written && (written.error().kind != io::IoError::Kind::kNoSpace || how_.clean_shutdown))
+  if (!written && (written.error().kind != io::IoError::Kind::kNoSpace || plan_.trusts_files))
     return std::unexpected(std::move(written).error());
   if (!written) keep_indexes_in_memory(segment, indexes);
   return end;

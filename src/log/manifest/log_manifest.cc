@@ -19,6 +19,13 @@ void LogManifest::add_synced(std::span<const ListedSegment> synced, Offset synce
   truncated = false;
 }
 
+void LogManifest::add_header_sums(std::span<const ListedSegment> summed) {
+  for (const ListedSegment& segment : summed)
+    if (const ListedSegment* listed = find(segment.base);
+        listed && listed->size == segment.size && !listed->header_sum)
+      segments[static_cast<size_t>(listed - segments.data())].header_sum = segment.header_sum;
+}
+
 void LogManifest::truncate(Offset base, int64_t size, Offset new_end) {
   truncated = true;
   std::erase_if(segments, [&](const ListedSegment& segment) { return segment.base > base; });
@@ -57,6 +64,7 @@ bool only_grows(const LogManifest& before, const LogManifest& after) {
   grown.truncated = before.truncated && after.truncated;
   grown.segments.back().size = std::max(before.segments.back().size, after.segments.back().size);
   grown.segments.back().txn_sum = after.segments.back().txn_sum;
+  grown.segments.back().header_sum = after.segments.back().header_sum;
   const auto is_new = [&](const EpochEntry& entry) { return entry.start >= before.end; };
   std::erase_if(grown.state.epochs, is_new);
   std::ranges::copy_if(after.state.epochs, std::back_inserter(grown.state.epochs), is_new);

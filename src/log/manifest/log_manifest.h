@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "log/damage/log_damage.h"
+#include "log/state/header_sum.h"
 #include "log/state/leader_epochs.h"
 
 namespace moldau {
@@ -21,6 +22,7 @@ struct ListedSegment {
   Offset base;
   int64_t size = 0;  // the last segment may have more bytes
   std::optional<uint32_t> txn_sum = {};
+  std::optional<HeaderSum> header_sum = {};  // of the batches in those bytes
   bool operator==(const ListedSegment&) const = default;
 };
 
@@ -43,7 +45,8 @@ struct LogManifest {
   // ---- edits
 
   void add_synced(std::span<const ListedSegment> synced, Offset synced_end);
-  void truncate(Offset base, int64_t size, Offset new_end);  // in the segment with that base offset
+  void add_header_sums(std::span<const ListedSegment> summed);  // to segments that are listed without one
+  void truncate(Offset base, int64_t size, Offset new_end);     // in the segment with that base offset
   // Also unlists the segments that begin inside the merged one.
   void merge(const ListedSegment& merged, Offset merged_end);
   void begin_restart(ListedState new_state, std::string producer_snapshot);

@@ -29,14 +29,16 @@ bool parse_manifest_line(std::string_view key, std::string_view values, Manifest
     manifest.topic_id = id.value_or(Uuid());
     return id.has_value();
   }
-  DamageRow n{};
-  for (size_t i = 0; i < n.size() && !values.empty(); ++i) {
+  std::array<int64_t, 5> n{};
+  size_t count = 0;
+  for (; count < n.size() && !values.empty(); ++count) {
     const std::string_view word = take_until(values, ' ');
-    if (std::from_chars(word.begin(), word.end(), n[i]).ec != std::errc()) return false;
+    if (std::from_chars(word.begin(), word.end(), n[count]).ec != std::errc()) return false;
   }
   if (key == "segment")
     manifest.segments.push_back(
-        {Offset(n[0]), n[1], n[2] < 0 ? std::nullopt : std::optional(static_cast<uint32_t>(n[2]))});
+        {Offset(n[0]), n[1], n[2] < 0 ? std::nullopt : std::optional(static_cast<uint32_t>(n[2])),
+         count < 5 ? std::nullopt : std::optional(HeaderSum{static_cast<uint32_t>(n[3]), n[4]})});
   else if (key == "epoch")
     manifest.state.epochs.push_back({LeaderEpoch(static_cast<int32_t>(n[0])), Offset(n[1])});
   else if (key == "sequence")
@@ -48,7 +50,7 @@ bool parse_manifest_line(std::string_view key, std::string_view values, Manifest
   else if (key == "cleaned")
     manifest.state.cleaned_to = Offset(n[0]);
   else if (key == "damage")
-    manifest.state.damage.push_back(n);
+    manifest.state.damage.push_back({n[0], n[1], n[2], n[3]});
   else
     return false;
   return true;
@@ -79,9 +81,13 @@ std::string format_manifest_slot(const ManifestSlot& slot) {
                                  state.local_start.value, manifest.end.value, manifest.truncated);
   const auto out = std::back_inserter(text);
   if (state.cleaned_to) fmt::format_to(out, "cleaned {}\n", state.cleaned_to->value);
-  for (const ListedSegment& segment : manifest.segments)
-    fmt::format_to(out, "segment {} {} {}\n", segment.base.value, segment.size,
+  for (const ListedSegment& segment : manifest.segments) {
+    fmt::format_to(out, "segment {} {} {}", segment.base.value, segment.size,
                    segment.txn_sum ? int64_t{*segment.txn_sum} : -1);
+    if (segment.header_sum)
+      fmt::format_to(out, " {} {}", segment.header_sum->checksum, segment.header_sum->offsets);
+    text += '\n';
+  }
   for (const EpochEntry& entry : state.epochs)
     fmt::format_to(out, "epoch {} {}\n", entry.epoch.value, entry.start.value);
   for (const DamageRow& row : state.damage) fmt::format_to(out, "damage {}\n", fmt::join(row, " "));

@@ -45,11 +45,10 @@ io::IoResult<std::vector<TxnEntry>> read_txn_index(io::FileSystem& files, const 
 SegmentAudit::SegmentAudit(SegmentView view, JudgeRules rules, Kind kind)
     : view_(std::move(view)),
       kind_(kind),
-      walk_(std::move(rules), 0, view_.size,
-            {.on_batch = [this](const ScannedBatch& batch) { indexes_->add(batch); }}) {
-  walk_.reject_if(
-      [this](const ScannedBatch& batch) { return !view_.stale_indexes && indexes_->contradicts(batch); });
-}
+      walk_(std::move(rules), 0, view_.size, {.on_batch = [this](const ScannedBatch& batch) {
+              indexes_->add(batch);
+              findings_.header_sum.add(batch.frame);
+            }}) {}
 
 io::IoResult<int64_t> SegmentAudit::read_indexes(io::FileSystem& files) {
   SegmentIndexes found;
@@ -112,15 +111,19 @@ void SegmentAudit::conclude() {
   if (closed && !view_.stale_indexes && (ranges.empty() || ranges.back().end_byte < view_.size) &&
       indexes_->shows_lost_tail(judge.next(), view_.end, view_.size))
     ranges.push_back({judge.next(), view_.end, view_.base, view_.size, view_.size, "the file is too short"});
+  findings_.size = view_.size;
+  // Nothing shows which batch has changed, so all are replaced.
+  if (ranges.empty() && view_.header_sum.value_or(findings_.header_sum) != findings_.header_sum)
+    ranges.push_back({view_.base, view_.end, view_.base, 0, view_.size, std::string(kWrongHeaderSum)});
   if (!ranges.empty()) return;  // the entries of damaged batches match nothing
   findings_.bad_lookups = findings_.bad_lookups || !indexes_->lookups_are_right(closed);
   findings_.bad_transactions = findings_.bad_transactions || !indexes_->transactions_are_right();
 }
 
 JudgeRules LogExaminer::rules(const LogParts& log, size_t segment) {
-  JudgeRules rules{.base = log.segments[segment].base,
-                   .end = log.segments.end_of(segment),
-                   .compacted = log.options.cleanup_compact || log.segments.cleaned_to()};
+  JudgeRules rules{.base = log.segments[segment].base, .end = log.segments.end_of(segment)};
+  if (const auto& sum = log.segments[segment].header_sum; sum && sum->offsets == rules.end - rules.base)
+    rules.gapless_end = rules.end;
   rules.known = log.damage.in_segment(rules.base);
   if (log.segments[segment].history_differs) return rules;
   const auto epochs = log.epochs->entries();
@@ -167,7 +170,12 @@ void LogExaminer::record(size_t segment, const std::vector<DamagedRange>& ranges
 void LogExaminer::record(size_t segment, const SegmentAudit::Findings& findings) {
   const Offset base = log_.segments[segment].base;
   record(segment, findings.ranges);
-  if (findings.history_differs) log_.segments[segment].history_differs = true;
+  Segment& checked = log_.segments[segment];
+  if (findings.history_differs) checked.history_differs = true;
+  if (!checked.header_sum && findings.ranges.empty() && findings.size == checked.size) {
+    checked.header_sum = findings.header_sum;
+    log_.durable.has_new_sums = true;
+  }
   const uint64_t before = log_.damage.version();
   if (findings.bad_lookups) log_.damage.set_bad_indexes(base, true);
   if (findings.bad_transactions)

@@ -34,6 +34,8 @@ class SegmentAudit {
     bool bad_lookups = false;                // the offset index or the time index
     bool bad_transactions = false;
     bool history_differs = false;
+    HeaderSum header_sum;  // of the intact batches
+    int64_t size = 0;      // how far the file was checked
   };
   const Findings& findings() const { return findings_; }
 

@@ -17,6 +17,7 @@ struct DurableEnds {
   JournalLink journal;
   uint64_t damage_version = 0;  // that the manifest has
   bool names_pending = false;   // files were created since the directory was synced
+  bool has_new_sums = false;    // a check has summed a segment that is listed without a sum
 };
 
 struct RunningWorks {
@@ -32,7 +33,9 @@ struct LogParts {
       : files(std::move(directory)),
         options(settings),
         segments(files, damage, jitter_seed),
-        manifest(std::make_shared<ManifestFile>(files.disk(), files.directory(), scope)) {}
+        manifest(std::make_shared<ManifestFile>(files.disk(), files.directory(), scope)) {
+    manifest->allow_header_sums(options.lists_header_sums);
+  }
   LogParts(const LogParts&) = delete;
   LogParts& operator=(const LogParts&) = delete;
 
@@ -40,9 +43,10 @@ struct LogParts {
     auto entries = epochs->entries();
     while (!entries.empty() && entries.back().start >= segments.end())
       entries = entries.first(entries.size() - 1);
-    const EpochEntry last = entries.empty() ? EpochEntry{kNoLeaderEpoch, Offset(-1)} : entries.back();
-    return {segments.end(), last.epoch, segments.bytes(), last.start, entries.size() > 1};
+    return {segments.end(), entries.empty() ? kNoLeaderEpoch : entries.back().epoch, segments.bytes(),
+            segments.active().header_sum.value_or(HeaderSum()).checksum};
   }
+  void check_invariants() const;  // L1, L2 and L4 of log/log.h, after a load, a truncation or a repair
   void note_extent() { files.witness().note(extent()); }  // after each change of the log end or the size
   ManifestUpdate manifest_update() const {
     return {manifest, manifest->set_state({segments.log_start(),

@@ -35,6 +35,7 @@ Segment& SegmentSet::add_empty(Offset base, const LogOptions& options, WallMs no
   fresh.touched_ms = fresh.created_ms = now_ms;
   fresh.max_timestamp_known = fresh.first_timestamp_known = true;
   fresh.txn_entries = 0;
+  fresh.header_sum = HeaderSum();
   fresh.revision = layout_;
   fresh.jitter_ms = draw_jitter(options);
   return fresh;
@@ -84,6 +85,7 @@ SegmentView SegmentSet::view_of(size_t index) const {
   view.swapping = segment.swapping;
   view.pin = readers_;
   if (segment.growing || segment.txn_entries != kUnknownEntries) view.txn_sum = segment.aborted.sum();
+  view.header_sum = segment.header_sum;
   view.damaged = damage_.in_segment(segment.base);
   view.stale_indexes = damage_.bad_indexes().contains(segment.base);
   if (segment.files) {

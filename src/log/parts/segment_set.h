@@ -30,7 +30,8 @@ class SegmentSet {
   size_t floor(Offset offset) const;  // the segment that holds it, or the first one
   Offset end_of(size_t index) const { return index + 1 < count() ? segments_[index + 1]->base : end_; }
   ListedSegment listed(size_t index) const {
-    return {segments_[index]->base, segments_[index]->size, segments_[index]->aborted.sum()};
+    return {segments_[index]->base, segments_[index]->size, segments_[index]->aborted.sum(),
+            segments_[index]->header_sum};
   }
   int64_t bytes() const { return bytes_; }
 

@@ -51,7 +51,6 @@ Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size,
   if (only_cache && how.end - from > kMaxVerifiedOnLane) return std::unexpected(Miss{});
   TRY_ASSIGN(const auto file, search.log_file());
   Verified verified{.end = how.end};
-  how.rules.compacted = true;  // the batches before are unknown, so the first one seems to follow a gap
   SegmentWalk walk(std::move(how.rules), from, size, {.on_batch = [&](const ScannedBatch& batch) {
                      if (batch.end_position() <= how.end) verified.next = batch.frame.next_offset();
                    }});

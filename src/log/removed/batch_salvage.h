@@ -1,5 +1,4 @@
-// salvage_batches: finds the batches with valid checksums in a damaged part of a segment, also behind bytes that are no
-// batch. Blocking. Its time is linear in the size of the part.
+// Groups the intact batches of a damaged file into the parts that are kept as removed batches. Blocking.
 #pragma once
 #include <vector>
 
@@ -16,7 +15,7 @@ using SalvagedPart = std::vector<SalvagedRange>;  // not empty, in the order of 
 
 // Searches from byte `from` to the end of the file. A part spans at most `part_bytes` of the file, or one batch.
 // If too many bytes only look like batches, the search gives up and returns the remaining bytes unchecked.
-io::IoResult<std::vector<SalvagedPart>> salvage_batches(const io::File& file, Offset segment, int64_t from,
-                                                        int64_t part_bytes);
+io::IoResult<std::vector<SalvagedPart>> parts_to_keep(const io::File& file, Offset segment, int64_t from,
+                                                      int64_t part_bytes);
 
 }  // namespace moldau

@@ -82,9 +82,9 @@ io::IoResult<int64_t> RemovedBatches::move_part(io::File& file, Offset segment, 
 io::IoStatus RemovedBatches::keep_tail(Offset segment, int64_t from) {
   TRY_ASSIGN(const auto file, open_if_present(files_, segment_path(segment), io::OpenMode::kReadWrite));
   if (!file) return {};
-  TRY_ASSIGN(const auto parts,
-             salvage_batches(*file, segment, from,
-                             internal_limit("bytes of a file of removed batches", kPartBytes)));
+  TRY_ASSIGN(
+      const auto parts,
+      parts_to_keep(*file, segment, from, internal_limit("bytes of a file of removed batches", kPartBytes)));
   int64_t kept = 0;
   for (const SalvagedPart& part : parts | std::views::reverse) {
     TRY_ASSIGN(const int64_t bytes, move_part(*file, segment, part));

@@ -65,7 +65,7 @@ Status RemovedReader::add(const std::string& path) {
   File file;
   file.path = path;
   TRY_ASSIGN(file.bytes, or_storage_error(opened->size()));
-  TRY_ASSIGN(const auto parts, or_storage_error(salvage_batches(*opened, segment, 0, INT64_MAX)));
+  TRY_ASSIGN(const auto parts, or_storage_error(parts_to_keep(*opened, segment, 0, INT64_MAX)));
   file.damaged_bytes = file.bytes;
   for (const SalvagedRange& range : parts.empty() ? SalvagedPart() : parts.front()) {
     // The search may have left the end of the file unchecked.

@@ -28,6 +28,7 @@ class LogRepair {
   Status replace(Offset first, Offset end, Bytes batches);
   Status skip(Offset first, Offset end);
   Status restore_first_snapshot(Offset base, std::string_view snapshot);
+  Status accept_headers(Offset base);
   Status finish();
 
  private:
@@ -202,12 +203,15 @@ Status LogRepair::apply(const DamagedRange& range, const Patch& patch) {
   if (splice.size + splice.growth() > INT32_MAX)
     return fail(ErrorCode::kRecordListTooLarge,
                 log_.files.name() + ": the repaired segment would exceed 2 GiB");
-  mark_stale(range, patch,
-             patch.fetched && patch.first == range.first && patch.end == range.end && splice.growth() == 0 &&
-                 !patch.batches.empty());
+  const bool exact = patch.fetched && patch.first == range.first && patch.end == range.end &&
+                     splice.growth() == 0 && !patch.batches.empty();
+  mark_stale(range, patch, exact);
   amend_epochs(patch);
   TRY(flush());
-  if (splice.growth() != 0) TRY(checked(relist({range.segment, kUnknownSize})));
+  if (!exact || range.reason == kWrongHeaderSum) {
+    log_.segments[index].header_sum.reset();
+    TRY(checked(relist({range.segment, splice.growth() == 0 ? splice.size : kUnknownSize})));
+  }
   TRY(checked(swap_in(range, patch, splice)));
   TRY(checked(relist(log_.segments.listed(index))));
   return splice.in_place() ? Status() : checked(rebuild_lookups(index));
@@ -262,8 +266,7 @@ io::IoStatus LogRepair::swap_in(const DamagedRange& range, const Patch& patch, c
   int64_t shift = 0;
   for (const DamagedRange& old : damage_.in_segment(segment.base)) {
     const auto keep = [&](Offset first, Offset end, int64_t begin_byte, int64_t end_byte) {
-      left.push_back({first, end, old.segment, begin_byte + shift, end_byte + shift, old.reason,
-                      first == old.first ? old.first_header : std::nullopt});
+      left.push_back({first, end, old.segment, begin_byte + shift, end_byte + shift, old.reason});
     };
     if (old != range) {
       keep(old.first, old.end, old.begin_byte, old.end_byte);
@@ -276,6 +279,16 @@ io::IoStatus LogRepair::swap_in(const DamagedRange& range, const Patch& patch, c
   damage_.set_ranges(segment.base, left);
   if (!patch.transactional) unlist_aborts(log_.segments.floor(segment.base), patch);
   return log_.files.disk().sync_dir(log_.files.directory());
+}
+
+Status LogRepair::accept_headers(Offset base) {
+  TRY(prepare());
+  const size_t index = log_.segments.floor(base);
+  log_.segments[index].header_sum.reset();
+  TRY(checked(relist(log_.segments.listed(index))));
+  damage_.set_ranges(base, {});
+  damage_.set_bad_indexes(base, true);
+  return finish();
 }
 
 // ---- skipping
@@ -423,6 +436,7 @@ io::IoStatus LogRepair::rebuild_lookups(size_t index) {
   segment.max_timestamp_known = segment.first_timestamp_known = true;
   segment.max_timestamp = built.max_timestamp, segment.max_timestamp_offset = built.max_timestamp_offset;
   segment.first_timestamp = built.first_timestamp;
+  if (!segment.header_sum) segment.header_sum = built.header_sum, log_.durable.has_new_sums = true;
   damage_.set_bad_indexes(segment.base, false);
   return {};
 }
@@ -545,11 +559,16 @@ Status LogRepair::finish() {
     TRY(checked(rebuilt));
     if (!damage_.doubt() && doubt.end == kBeyondAnyOffset) TRY(checked(drop_compacted_transactions()));
   }
+  log_.check_invariants();
   return flush();
 }
 
 Status replace_damaged(Log& log, Offset first, Offset end, Bytes batches, WallMs now_ms) {
   return LogRepair(log.parts(), now_ms).replace(first, end, batches);
+}
+
+Status accept_headers(Log& log, Offset segment, WallMs now_ms) {
+  return LogRepair(log.parts(), now_ms).accept_headers(segment);
 }
 
 Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms) {

@@ -16,6 +16,9 @@ namespace moldau {
 // epoch contradicts this log.
 Status replace_damaged(Log& log, Offset first, Offset end, Bytes batches, WallMs now_ms);
 
+// For a whole segment with kWrongHeaderSum of which no other copy exists: its records are intact, and are served again.
+Status accept_headers(Log& log, Offset segment, WallMs now_ms);
+
 // Gives up the damaged offsets in [first, end). Their bytes are kept as removed batches. Transaction markers among them are written
 // again, and an empty batch takes the last offset.
 Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms);

@@ -2,7 +2,6 @@
 
 #include "log/repair/segment_check.h"
 #include "log/testdata/harmed_log.h"
-#include "log/walk/segment_walk.h"
 #include "record/batch_builder.h"
 
 namespace moldau {
@@ -76,81 +75,6 @@ TEST(LogRepairTest, AnUnreadableBlockOfZerosIsDamage) {
   EXPECT_FALSE(test::read_now(*f.log, {Offset(0), 1, true, Offset(1)}));
 }
 
-TEST(LogRepairTest, OnlyAWholeWitnessExposesARaisedEpochOfTheLastBatch) {
-  for (const bool whole : {true, false}) {
-    HarmedLog h(false);
-    h.how.witnessed = extent_of(*h.log);
-    if (!whole) h.how.witnessed.bytes -= std::ssize(h.batches[39].bytes);
-    h.flip(39, 15, 3);
-    ASSERT_TRUE(h.open());
-    EXPECT_EQ(h.log->log_end(), whole ? h.batches[39].base : h.end);
-    EXPECT_FALSE(h.log->damage().any());
-  }
-}
-
-TEST(LogRepairTest, AFlippedEpochDoesNotMoveTheWitnessedStartOfTheLastOne) {
-  for (const size_t batch : {29U, 30U}) {
-    HarmedLog h(false, 20);
-    h.how.witnessed = extent_of(*h.log);
-    h.flip(batch, 15);  // between 2 and 3
-    ASSERT_TRUE(h.open());
-    EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
-    EXPECT_FALSE(h.log->damage().suspects().empty());
-    h.scrub();
-    ASSERT_EQ(h.ranges(), h.span(batch, batch));
-    ASSERT_TRUE(h.restore());
-    h.expect_whole();
-  }
-}
-
-TEST(LogRepairTest, ARaisedBatchThatMayHaveBeenAloneInItsEpochHidesThatEpoch) {
-  HarmedLog h(false, 20);
-  ASSERT_TRUE(h.detached([&](Log& log) { return log.truncate_to(h.batches[30].base, h.now); }));
-  for (size_t batch = 30; batch < 40; ++batch) {
-    if (batch > 30) h.batches[batch].bytes[15] = 7;
-    ASSERT_TRUE(h.follow(h.batches[batch].bytes));
-  }
-  h.batches = test::stored_batches(*h.disk, *h.log);
-  h.how.witnessed = extent_of(*h.log);
-  h.flip(30, 15, 2);  // from 3 to 7
-  ASSERT_TRUE(h.open());
-  ASSERT_EQ(h.ranges(), h.span(30, 30));
-  EXPECT_TRUE(h.log->damage().hides_epochs_before(h.batches[31].base));
-  h.scrub();
-  ASSERT_TRUE(h.restore(30, 30));
-  EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
-  EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(3)).value().end_offset, h.batches[31].base);
-  h.expect_whole();
-}
-
-TEST(LogRepairTest, AWitnessedLogStartIsNoChangeOfTheEpoch) {
-  HarmedLog h(false, 20);
-  h.how.witnessed = extent_of(*h.log);
-  h.how.witnessed.epoch_start = h.batches[31].base;
-  h.how.witnessed.has_earlier_epoch = false;
-  ASSERT_TRUE(h.open());
-  EXPECT_EQ(h.log->end_offset_for_epoch(LeaderEpoch(2)).value().end_offset, h.batches[30].base);
-  h.expect_whole();
-}
-
-TEST(LogRepairTest, TheOnlyBatchOfTheLastEpochIsRemovedIfItsEpochIsLower) {
-  HarmedLog h(false, 20);
-  ASSERT_TRUE(h.detached([&](Log& log) { return log.truncate_to(h.batches[30].base, h.now); }));
-  ASSERT_TRUE(h.follow(h.batches[30].bytes));
-  h.how.witnessed = extent_of(*h.log);
-  h.flip(30, 15);
-  ASSERT_TRUE(h.open());
-  EXPECT_EQ(h.log->log_end(), h.batches[30].base);
-}
-
-TEST(LogRepairTest, TheWitnessDoesNotVouchForATailOfAnotherEpoch) {
-  HarmedLog h(false, 20);
-  h.how.witnessed = extent_of(*h.log);
-  for (size_t batch = 30; batch < 40; ++batch) h.flip(batch, 15);
-  ASSERT_TRUE(h.open());
-  EXPECT_EQ(extent_of(*h.log).last_epoch, LeaderEpoch(2));
-}
-
 TEST(LogRepairTest, ABadHeaderAtACleanStartHidesNoSegmentFromASearchByTime) {
   HarmedLog h;
   ASSERT_TRUE(h.close());
@@ -162,30 +86,6 @@ TEST(LogRepairTest, ABadHeaderAtACleanStartHidesNoSegmentFromASearchByTime) {
   }
   ASSERT_TRUE(h.restore());
   EXPECT_EQ(h.find(5360).value().value().offset, h.batches[35].base);
-}
-
-TEST(LogRepairTest, ARangeHasTheHeaderOfItsFirstBatchIfThatCanBeRead) {
-  HarmedLog h;
-  h.flip(14), h.flip(15), h.flip(25, 16, 4), h.flip(35, 18);  // byte 18 is in the checksum
-  h.scrub();
-  const auto ranges = h.log->damage().ranges();
-  ASSERT_EQ(ranges.size(), 3U);
-  const auto identifies = [](const DamagedRange& range, const auto& batch) {
-    return range.first_header &&
-           range.first_header->matches({batch.base, batch.epoch}, BatchHeader(batch.bytes.data()).crc());
-  };
-  EXPECT_TRUE(identifies(ranges[0], h.batches[14]));
-  EXPECT_TRUE(identifies(ranges[2], h.batches[35]));
-  EXPECT_FALSE(ranges[1].first_header);
-}
-
-TEST(LogRepairTest, ARepairKeepsTheHeadersOfTheOtherRanges) {
-  HarmedLog h(true, 20);
-  h.flip(4), h.flip(14);
-  h.scrub();
-  ASSERT_TRUE(h.restore(4, 4));
-  ASSERT_EQ(h.ranges(), h.span(14, 14));
-  EXPECT_TRUE(h.log->damage().ranges()[0].first_header);
 }
 
 TEST(LogRepairTest, ReadersStopBeforeDamage) {
@@ -338,38 +238,6 @@ TEST(LogRepairTest, ARaisedOffsetBehindDamageDoesNotRaiseTheLogEnd) {
     }
 }
 
-TEST(LogRepairTest, DamageDoesNotHideTheStartOfAnEpochThatWasNeverFlushed) {
-  for (const size_t end : {33, 40}) {
-    HarmedLog h(false, 40);
-    for (size_t batch = 29; batch < end; ++batch) h.flip(batch);
-    h.how.only_copy = true;
-    h.how.witnessed = extent_of(*h.log);
-    ASSERT_TRUE(h.open());
-    EXPECT_EQ(h.log->leader_epochs().latest(), (EpochEntry{LeaderEpoch(3), h.batches[30].base}));
-    ASSERT_TRUE(h.restore());
-    h.expect_whole();
-  }
-}
-
-TEST(LogRepairTest, TheWitnessKeepsTheStartOfTheLastEpoch) {
-  const auto words = std::make_shared<std::array<int64_t, WitnessSlot::kWords>>();
-  WitnessSlot slot({words, words->data()});
-  for (const int64_t start : {-1L, 0L, 7L, (1L << 30) - 1, (1L << 40) + 5}) {
-    slot.note({Offset(start + 9), LeaderEpoch(4), 100, Offset(start), start > 7});
-    EXPECT_EQ(slot.extent().has_earlier_epoch, start > 7);
-    EXPECT_EQ(slot.extent().epoch_start, Offset(start));
-    EXPECT_EQ(slot.extent().last_epoch, LeaderEpoch(4));
-  }
-}
-
-TEST(LogRepairTest, TheWitnessOfAVeryLongEpochShowsNoChangeWithinIt) {
-  const auto words = std::make_shared<std::array<int64_t, WitnessSlot::kWords>>();
-  WitnessSlot slot({words, words->data()});
-  slot.note({Offset((1L << 30) + 20), LeaderEpoch(4), 100, Offset(7), true});
-  EXPECT_EQ(slot.extent().epoch_start, Offset((1L << 30) + 7));
-  EXPECT_FALSE(slot.extent().has_earlier_epoch);
-}
-
 TEST(LogRepairTest, AReadReturnsTheBytesThatItHasVerified) {
   HarmedLog h;
   ASSERT_TRUE(h.open(h.end));
@@ -436,22 +304,6 @@ TEST(LogRepairTest, BatchesDoNotOverruleTheEpochsOfTheManifest) {
     for (const int bit : {5, 6}) h.flip(batch, 15, bit);
   ASSERT_TRUE(h.open());
   EXPECT_EQ(extent_of(*h.log).last_epoch, LeaderEpoch(3));
-}
-
-TEST(LogRepairTest, AWalkFindsAnOffsetThatHasMovedPastADamagedBatch) {
-  std::vector<uint8_t> bytes;
-  for (const int64_t offset : {0, 10, 12, 40})
-    test::append_to(bytes, test::make_batch({.base_offset = offset}));
-  const size_t batch_bytes = bytes.size() / 4;
-  bytes[batch_bytes + 7] = 26;  // the base offset was 10
-  ++bytes[(2 * batch_bytes) + 65];
-  sim::SimFileSystem disk(1);
-  ASSERT_TRUE(disk.replace("/segment", bytes));
-  SegmentWalk walk({.end = Offset(41), .compacted = true}, 0, std::ssize(bytes));
-  ASSERT_TRUE(walk.run(disk.open("/segment", io::OpenMode::kRead).value().get()));
-  ASSERT_EQ(walk.judge().ranges().size(), 1U);
-  EXPECT_EQ(walk.judge().ranges().front().first, Offset(1));
-  EXPECT_EQ(walk.judge().ranges().front().end, Offset(40));
 }
 
 TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {

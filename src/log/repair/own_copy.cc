@@ -1,6 +1,5 @@
 #include "log/repair/own_copy.h"
 
-#include "log/damage/wrong_epochs.h"
 #include "log/state/segment_names.h"
 
 namespace moldau {

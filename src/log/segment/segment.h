@@ -51,6 +51,7 @@ struct Segment {
   int32_t time_entries = kUnknownEntries;
   int32_t txn_entries = kUnknownEntries;  // 0: there is no such file, as with most; true while it grows, too
   AbortedBounds aborted;
+  std::optional<HeaderSum> header_sum;  // none: unknown until a check finds the segment intact
   bool max_timestamp_known = false;
   WallMs max_timestamp = -1;           // of all batches; -1: none has one
   Offset max_timestamp_offset{-1};     // the last offset of the first batch that has it

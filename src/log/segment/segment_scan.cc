@@ -108,6 +108,8 @@ Verdict judge(const BatchFrame& frame, const ScanRules& rules, const Neighbours&
       (n.next >= rules.contiguous_from || end_without_jump(frame, n) == rules.next_segment))
     return {offsets + " don't follow " + std::to_string(n.next.value - 1), false};
   if (frame.leader_epoch < kNoLeaderEpoch) return {"the leader epoch is negative", false};
+  if (frame.leader_epoch > rules.max_epoch && frame.base_offset >= rules.epochs_from)
+    return {"leader epoch " + std::to_string(frame.leader_epoch.value) + " has not begun", false};
   const bool both = frame.leader_epoch.value >= 0 && n.epoch.value >= 0;
   if (both && frame.leader_epoch < n.epoch && frame.base_offset >= rules.epochs_from)
     return {"leader epoch " + std::to_string(frame.leader_epoch.value) + " comes after " +

@@ -15,6 +15,7 @@
 #include "io/file_system.h"
 #include "log/damage/log_damage.h"
 #include "log/state/batch_frame.h"
+#include "log/state/header_sum.h"
 #include "log/state/index_entries.h"
 #include "log/state/recent_batches.h"
 
@@ -38,7 +39,8 @@ struct SegmentView {
   std::vector<OffsetEntry> offset_tail;
   std::vector<TimeEntry> time_tail;
   std::vector<TxnEntry> txn_tail;
-  std::optional<uint32_t> txn_sum;    // of the transaction index, with its tail
+  std::optional<uint32_t> txn_sum;  // of the transaction index, with its tail
+  std::optional<HeaderSum> header_sum;
   std::vector<DamagedRange> damaged;  // locate() steps over them
   bool stale_indexes = false;         // they wait to be rebuilt
 

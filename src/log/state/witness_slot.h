@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
 #include <memory>
 #include <utility>
 
@@ -17,8 +16,7 @@ struct LogExtent {
   Offset end{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the record before `end`, if known
   int64_t bytes = 0;                        // the segments have at least this many
-  Offset epoch_start{-1};  // of last_epoch, if known. A slot returns a later offset of a very long epoch
-  bool has_earlier_epoch = false;  // if not, epoch_start may be the log start offset or that later one
+  uint32_t header_sum = 0;                  // HeaderSum::checksum of the last segment; 0: unknown
 };
 
 class WitnessSlot {
@@ -35,12 +33,8 @@ class WitnessSlot {
   }
   void note(const LogExtent& extent) {
     store(kEnd, extent.end.value);
-    // One store, so that the start belongs to the epoch. Release 0.3 reads only the lower half.
-    const int64_t start = extent.epoch_start.value < 0 ? 0 : (extent.epoch_start.value % kStartCycle) + 1;
-    // The later offset of a very long epoch is no change of the epoch. Half a cycle leaves room for a crash between the stores.
-    const bool is_change =
-        extent.has_earlier_epoch && extent.end.value - extent.epoch_start.value < kStartCycle / 2;
-    store(kLastEpoch, ((is_change ? -start : start) << 32) | static_cast<uint32_t>(extent.last_epoch.value));
+    store(kLastEpoch, static_cast<int64_t>((uint64_t{extent.header_sum} << 32) |
+                                           static_cast<uint32_t>(extent.last_epoch.value)));
     store(kBytes, extent.bytes);
     if (words_ && extent.end.value < load(kHighWatermark)) note_high_watermark(extent.end);
   }
@@ -52,16 +46,13 @@ class WitnessSlot {
   }
   PartitionId partition() const { return PartitionId(static_cast<int32_t>(load(kPartition))); }
   LogExtent extent() const {
-    const int64_t end = load(kEnd), start = std::abs(load(kLastEpoch) >> 32) - 1;
-    return {Offset(end), LeaderEpoch(static_cast<int32_t>(load(kLastEpoch))), load(kBytes),
-            Offset(start < 0 || start >= end ? -1 : end - 1 - ((end - 1 - start) % kStartCycle)),
-            load(kLastEpoch) < 0};
+    return {Offset(load(kEnd)), LeaderEpoch(static_cast<int32_t>(load(kLastEpoch))), load(kBytes),
+            static_cast<uint32_t>(load(kLastEpoch) >> 32)};
   }
   Offset high_watermark() const { return std::min(Offset(load(kHighWatermark)), Offset(load(kEnd))); }
   bool has_failed() const { return load(kFailed) != 0; }
 
  private:
-  static constexpr int64_t kStartCycle = 1 << 30;
   enum Word { kTopicHigh, kTopicLow, kPartition, kEnd, kLastEpoch, kBytes, kFailed, kHighWatermark };
 
   // Volatile, because the reader is the next process.

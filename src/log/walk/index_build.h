@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "log/state/batch_frame.h"
+#include "log/state/header_sum.h"
 #include "log/state/index_entries.h"
 
 namespace moldau {
@@ -14,12 +15,14 @@ struct IndexBuild {
   std::vector<OffsetEntry> offsets;
   std::vector<TimeEntry> times;
   std::vector<TxnEntry> txns;  // the caller's to fill
+  HeaderSum header_sum;
   int64_t bytes_since_entry = 0;
   WallMs max_timestamp = -1;
   Offset max_timestamp_offset{-1};
   WallMs first_timestamp = -1;  // the first batch's largest
 
   void note(const BatchFrame& frame, int64_t position, Offset base, int32_t interval_bytes) {
+    header_sum.add(frame);
     if (position == 0) first_timestamp = frame.max_timestamp;
     if (frame.max_timestamp > max_timestamp)
       max_timestamp = frame.max_timestamp, max_timestamp_offset = frame.last_offset;

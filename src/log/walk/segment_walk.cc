@@ -91,7 +91,6 @@ io::IoResult<bool> SegmentWalk::sum_matches(int8_t magic, int64_t position, int6
     at += std::ssize(part);
   }
   if (bad_ && crc != stored) search_budget_ -= end - position;
-  computed_crc_ = crc;
   return crc == stored;
 }
 
@@ -131,8 +130,8 @@ io::IoResult<std::string_view> SegmentWalk::take_batch() {
     TRY_ASSIGN(const Bytes whole, bytes_at(position_, frame->size));
     if (std::ssize(whole) >= frame->size) batch.marker = end_transaction_marker(BatchHeader(whole.data()));
   }
-  if (rejects_ && rejects_(batch))
-    judge_.add_bad_bytes(position_, "the base offset is wrong");
+  if (unjudged_)
+    unjudged_(batch);
   else
     judge_.add(batch);
   position_ = batch.end_position();
@@ -184,7 +183,6 @@ io::IoResult<int64_t> SegmentWalk::end_by_sum() {
 }
 
 io::IoStatus SegmentWalk::step() {
-  computed_crc_.reset();
   TRY_ASSIGN(const std::string_view problem, take_batch());
   if (problem.empty()) return {};
   judge_.add_bad_bytes(position_, problem);
@@ -196,7 +194,6 @@ io::IoStatus SegmentWalk::step() {
   TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
   if (const auto frame = parse_batch_frame(head)) {
     bad.crc = stored_sum(*frame, head), bad.magic = frame->magic;
-    judge_.add_damaged(*frame, position_, bad.crc, computed_crc_);
     TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
     if (lands) bad.end = position_ + frame->size;
   }
@@ -215,7 +212,15 @@ io::IoStatus SegmentWalk::search() {
   if (position_ == bad_->end) return step();
   TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
   if (head.empty() || search_budget_ <= 0) {
+    if (!head.empty() && position_ > bad_->end) searched_end_ = position_;
     position_ = position_ < bad_->end ? bad_->end : to_;
+    return {};
+  }
+  // No batch has the length 0, so a run of zeros, as in a preallocated segment, can be skipped.
+  const int64_t zeros = std::ranges::find_if(head, [](uint8_t byte) { return byte != 0; }) - head.begin();
+  if (zeros > int64_t{kBatchOverhead}) {
+    position_ =
+        std::min(position_ + zeros - int64_t{kBatchOverhead}, position_ < bad_->end ? bad_->end : to_);
     return {};
   }
   const auto frame = parse_batch_frame(head);

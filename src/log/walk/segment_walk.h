@@ -23,12 +23,15 @@ class SegmentWalk {
   // Fails with kBusy instead of waiting for the disk.
   void use_only_cache() { only_cache_ = true; }
   void bypass_cache(bool bypass) { bypass_cache_ = bypass; }
-  void reject_if(std::function<bool(const ScannedBatch&)> rejects) { rejects_ = std::move(rejects); }
+  // Visits every batch whose checksum is right, whatever its offsets and its epoch. The judge then sees none.
+  void visit_unjudged(std::function<void(const ScannedBatch&)> visit) { unjudged_ = std::move(visit); }
 
   // Returns the number of bytes that it has read: about `max_bytes`, at least one batch. Null: the file is missing.
   io::IoResult<int64_t> run(const io::File* file, int64_t max_bytes = INT64_MAX);
   bool done() const { return done_; }
   int64_t position() const { return position_; }
+  // From this byte on, the search has given up, because too many bytes only looked like batches.
+  int64_t searched_end() const { return searched_end_; }
   const BatchJudge& judge() const { return judge_; }
 
  private:
@@ -51,16 +54,16 @@ class SegmentWalk {
   io::IoStatus search();
 
   BatchJudge judge_;
-  std::function<bool(const ScannedBatch&)> rejects_;
+  std::function<void(const ScannedBatch&)> unjudged_;
   const io::File* file_ = nullptr;
   int64_t position_;
   int64_t to_;
+  int64_t searched_end_ = to_;
   int64_t limit_ = INT64_MAX;
   int64_t block_bytes_ = 256 << 10;
-  int64_t search_budget_;                 // bytes of checksums that may turn out wrong
-  int64_t end_budget_;                    // bytes that end_by_sum() may still read
-  std::optional<BadBatch> bad_;           // set: searching for the next batch
-  std::optional<uint32_t> computed_crc_;  // by the last sum_matches() of this step
+  int64_t search_budget_;        // bytes of checksums that may turn out wrong
+  int64_t end_budget_;           // bytes that end_by_sum() may still read
+  std::optional<BadBatch> bad_;  // set: searching for the next batch
   std::unique_ptr<uint8_t[]> block_;
   int64_t block_begin_ = 0, block_end_ = 0;
   MutableBytes copy_;

@@ -246,6 +246,7 @@ void LogAppender::note_appended(Appending& a, const AppendOptions& how) {
       growing.bytes_since_entry = 0;
     }
     growing.bytes_since_entry += size;
+    if (segment.header_sum) segment.header_sum->add(batch);
     log_.epochs.assign(batch.leader_epoch, batch.base_offset);
     log_.recent.add(batch.base_offset, batch.next_offset(), segment.size, size);
     log_.segments.resize(segment, segment.size + size);

@@ -101,8 +101,12 @@ io::IoStatus FlushWork::write_indexes() {
 
 // The manifest comes before the snapshots, which its damage may put in doubt.
 io::IoStatus FlushWork::write_small_files() {
-  TRY(manifest_.write([&](LogManifest& manifest) { manifest.add_synced(listed_, listed_end_); },
-                      manifest_write_));
+  TRY(manifest_.write(
+      [&](LogManifest& manifest) {
+        manifest.add_synced(listed_, listed_end_);
+        manifest.add_header_sums(summed_);
+      },
+      manifest_write_));
   TRY(io::IoStatus(outcome_));  // of the indexes
   for (const SmallFile& file : small_files_) TRY(files_->replace(file.path, as_bytes(file.content)));
   return {};
@@ -168,6 +172,8 @@ void LogFlusher::plan_manifest(FlushWork& work, size_t first, bool closing) cons
   const size_t next = first + work.records_.size();
   for (size_t i = first; i < next; ++i) work.listed_.push_back(segments.listed(i));
   if (next < segments.count()) work.listed_.push_back({segments[next].base, 0, 0});
+  if (std::exchange(log_.durable.has_new_sums, false))
+    for (size_t i = 0; i < first; ++i) work.summed_.push_back(segments.listed(i));
   work.listed_end_ = next < segments.count() ? segments[next].base : segments.end();
   work.manifest_ = log_.manifest_update();
   work.damage_version_ = log_.damage.version();

@@ -60,7 +60,7 @@ class FlushWork {
   uint64_t damage_version_ = 0;
   ManifestUpdate manifest_;
   ManifestWrite manifest_write_ = ManifestWrite::kSynced;
-  std::vector<ListedSegment> listed_;
+  std::vector<ListedSegment> listed_, summed_;
   Offset listed_end_{0};
   JournalToken old_mark_ = JournalToken::kNone;
   JournalPlace new_mark_;

@@ -9,6 +9,7 @@
 #include "log/parts/log_examiner.h"
 #include "log/removed/removed_batches.h"
 #include "log/segment/segment.h"
+#include "log/segment/segment_scan.h"
 #include "log/state/checkpoint_files.h"
 #include "log/write/log_appender.h"
 #include "log/write/log_flusher.h"
@@ -62,6 +63,16 @@ bool begins_at(SegmentSearch& search, const Located& batch, Offset offset, Offse
   if (offset == segment_base) return true;
   const auto before = search.locate(offset - 1);
   return before && *before && (*before)->position + (*before)->size == batch.position;
+}
+
+// It subtracts the batches that go. Summing those that stay would take an unnoticed flip among them for right.
+std::optional<HeaderSum> sum_before(const SegmentView& view, int64_t cut) {
+  if (cut == 0) return HeaderSum();
+  if (!view.header_sum || !view.log) return std::nullopt;
+  HeaderSum removed;
+  const auto end = scan_segment(*view.log, cut, view.size, {.base = view.base, .check_sums = false},
+                                [&](const ScannedBatch& batch) { removed.add(batch.frame); });
+  return end && end->problem.empty() ? std::optional(*view.header_sum - removed) : std::nullopt;
 }
 
 }  // namespace
@@ -127,6 +138,7 @@ Status LogTruncator::truncate_to(Offset to, WallMs now_ms, TruncatedBatches batc
   if (!done) return truncation_failed(done.error());
   if (ends_in_damage) TRY(begin_segment(log_, log_.segments.end(), now_ms));
   enter(Truncation::kNone);
+  log_.check_invariants();
   return write_epochs();
 }
 
@@ -168,6 +180,7 @@ Status LogTruncator::cut_segment(Offset to, WallMs now_ms, RemovedBatches* kept)
       ranges.back().end = end;
       cut = ranges.back().end_byte = ranges.back().begin_byte;
     }
+    segment.header_sum = log_.damage.in_segment(segment.base).empty() ? sum_before(view, cut) : std::nullopt;
     log_.segments.set_end(end);
     log_.damage.set_ranges(segment.base, ranges);
     log_.segments.resize(segment, cut);
@@ -312,6 +325,7 @@ Status LogTruncator::restart(RestartState state, WallMs now_ms, TruncatedBatches
   if (!log_.options.may_be_remote() && !log_.epochs->empty())
     log_.raise_log_start(state.start);  // tiering is off by now
   enter(Truncation::kNone);
+  log_.check_invariants();
   return write_epochs();
 }
 

@@ -1,22 +1,9 @@
 #include "raft/integrity/intact_batches.h"
 
-#include <algorithm>
-
+#include "log/walk/segment_walk.h"
 #include "record/batch_walk.h"
 
 namespace moldau {
-namespace {
-
-constexpr int64_t kIntactWindow = 1 << 20;
-
-// Cheap, so that a search through invalid bytes computes few checksums.
-bool resembles_metadata_batch(const BatchHeader& header, int64_t bytes_left) {
-  return header.magic() == kMagic2 && header.batch_length() > 0 && header.size() >= kBatchHeaderSize &&
-         static_cast<int64_t>(header.size()) <= std::min(bytes_left, kMaxIntactBatch) &&
-         header.producer_id() == kNoProducerId && header.last_offset_delta() >= 0;
-}
-
-}  // namespace
 
 io::IoResult<Buffer> read_file_part(const io::File& file, int64_t position, int64_t length, PageCache cache) {
   const Buffer into = Buffer::allocate(static_cast<size_t>(length));
@@ -25,34 +12,16 @@ io::IoResult<Buffer> read_file_part(const io::File& file, int64_t position, int6
   return into.slice(0, got);
 }
 
-io::IoResult<int64_t> find_intact_batches(
-    const io::File& file, PageCache cache,
+io::IoResult<int64_t> walk_metadata_file(
+    const io::File& file, Offset base, PageCache cache,
     const std::function<void(int64_t position, const BatchHeader&)>& visit) {
   TRY_ASSIGN(const int64_t size, file.size());
-  Buffer window;
-  Bytes rest;  // of the window, from `position` on
-  size_t needed = kBatchHeaderSize;
-  for (int64_t position = 0; position < size;) {
-    if (rest.size() < needed) {
-      const int64_t length = std::min(size - position, std::max(kIntactWindow, static_cast<int64_t>(needed)));
-      TRY_ASSIGN(window, read_file_part(file, position, length, cache));
-      rest = window;
-      if (rest.size() < needed) break;
-    }
-    const BatchHeader header(rest.data());
-    size_t step = 1;
-    if (resembles_metadata_batch(header, size - position)) {
-      needed = header.size();
-      if (rest.size() < needed) continue;
-      if (crc_matches(header.bytes())) {
-        visit(position, header);
-        step = header.size();
-      }
-    }
-    needed = kBatchHeaderSize;
-    position += static_cast<int64_t>(step);
-    rest = rest.subspan(step);
-  }
+  SegmentWalk walk({.base = base}, 0, size);
+  walk.bypass_cache(cache == PageCache::kBypass);
+  walk.visit_unjudged([&](const ScannedBatch& batch) {
+    if (batch.frame.magic == kMagic2) visit(batch.position, BatchHeader(batch.header));
+  });
+  TRY(walk.run(&file));
   return size;
 }
 
@@ -68,7 +37,7 @@ io::IoResult<std::string> find_snapshot_flaw(io::FileSystem& files, const std::s
     has_footer = position > 0 && batch.is_control();
     intact += static_cast<int64_t>(batch.size());
   };
-  TRY_ASSIGN(const int64_t size, find_intact_batches(**file, cache, visit));
+  TRY_ASSIGN(const int64_t size, walk_metadata_file(**file, Offset(0), cache, visit));
   if (intact < size) return "no intact batch at byte " + std::to_string(intact);
   return has_footer ? "" : "the snapshot has no footer";
 }

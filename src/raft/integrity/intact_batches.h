@@ -18,9 +18,9 @@ enum class PageCache : uint8_t { kUse, kBypass };
 io::IoResult<Buffer> read_file_part(const io::File& file, int64_t position, int64_t length,
                                     PageCache cache = PageCache::kUse);
 
-// Blocking. Visits each batch whose checksum is right, also after invalid bytes. Returns the file's size.
-io::IoResult<int64_t> find_intact_batches(
-    const io::File& file, PageCache cache,
+// Blocking. Visits the header of each batch whose checksum is right, also after invalid bytes. Returns the file's size.
+io::IoResult<int64_t> walk_metadata_file(
+    const io::File& file, Offset base, PageCache cache,
     const std::function<void(int64_t position, const BatchHeader&)>& visit);
 
 // Blocking. What is wrong with a snapshot; empty: nothing.

@@ -66,7 +66,7 @@ class FileSurveyor {
     segment_ = next_ = segment;
     position_ = 0;
     const auto visit = [this](int64_t position, const BatchHeader& header) { on_batch(position, header); };
-    TRY_ASSIGN(const int64_t size, find_intact_batches(*file, PageCache::kUse, visit));
+    TRY_ASSIGN(const int64_t size, walk_metadata_file(*file, segment, PageCache::kUse, visit));
     if (size > position_) note_gap(size);
     if (first_gap_ && first_gap_->segment == segment) judge_gap(*file, *first_gap_, size);
     return {};

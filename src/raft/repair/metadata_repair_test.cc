@@ -41,8 +41,8 @@ class DamagedQuorum : public test::QuorumOfDrivers {
       const auto note = [&](int64_t position, const BatchHeader& batch) {
         out.push_back({path, position, static_cast<int64_t>(batch.size())});
       };
-      EXPECT_TRUE(
-          find_intact_batches(**node(number).disk().open(path, io::OpenMode::kRead), PageCache::kUse, note));
+      EXPECT_TRUE(walk_metadata_file(**node(number).disk().open(path, io::OpenMode::kRead), Offset(0),
+                                     PageCache::kUse, note));
     }
     return out;
   }

@@ -33,15 +33,17 @@ bool lists_partition(const ClusterDelta& delta, const TopicPartition& id) {
   return change != delta.topics.end() && change->second.partitions.contains(id.partition);
 }
 
-// Whether settles_conflicts() may have changed for some partition.
+// Whether settles_conflicts() or LogOptions::lists_header_sums may have changed for some partition.
 bool changes_a_release(const ClusterDelta& delta, const ClusterImage& after) {
-  const auto is_older = [](const auto* node) { return node && !has_conflicts_version(node->features); };
+  const auto level_of = [](const auto* node) {
+    return node ? moldau_version_of(node->features) : kMoldauVersionWithHeaderSums;
+  };
   return std::ranges::any_of(
              delta.brokers,
-             [&](BrokerId id) { return is_older(delta.before->broker(id)) != is_older(after.broker(id)); }) ||
+             [&](BrokerId id) { return level_of(delta.before->broker(id)) != level_of(after.broker(id)); }) ||
          std::ranges::any_of(delta.controllers, [&](BrokerId id) {
            return delta.before->controllers().size() == 0 || after.controllers().size() == 0 ||
-                  is_older(delta.before->controllers().find(id)) != is_older(after.controllers().find(id));
+                  level_of(delta.before->controllers().find(id)) != level_of(after.controllers().find(id));
          });
 }
 

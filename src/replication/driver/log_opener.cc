@@ -16,17 +16,6 @@ constexpr size_t kMaxPreferredDirectories = 100'000;  // clients may name partit
 constexpr size_t kMaxBackgroundCreations = DataDirectories::kCreatedTogether / 2;  // the rest is for leaders
 constexpr std::string_view kNotAssigned = "is not assigned to this broker in the metadata";
 
-// The checksum omits a batch's leader epoch, and recovery has nothing to compare the last one with. An epoch that never
-// began would win every election, and no leader could match it. So the batch is checked against the epoch before it.
-void doubt_impossible_epoch(Log& log, LeaderEpoch current) {
-  const auto epochs = log.leader_epochs().entries();
-  if (epochs.empty() || epochs.back().epoch <= current || epochs.back().start < log.recovery_point()) return;
-  const Offset start = epochs.back().start;
-  const EpochEntry before = epochs.size() > 1 ? epochs[epochs.size() - 2] : EpochEntry{LeaderEpoch(0), start};
-  log.assign_epoch(before.epoch, before.start);
-  log.damage().suspect(start);
-}
-
 void apply_verdict(const ReplicaVerdict& verdict, Log& log) {
   log.damage().lower_status(verdict.status,
                             verdict.committed > log.log_end() ? verdict.committed : Offset(0));
@@ -333,6 +322,7 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
   LogOpen how = how_to_open(name.first);
   how.only_copy = replicas_.assigned(id) && has_only_copy(*replicas_.assigned(id), p_.self);
   how.is_replicated = replicas_.assigned(id) && replicas_.assigned(id)->replicas.size() > 1;
+  if (how.is_replicated) how.max_epoch = replicas_.assigned(id)->leader_epoch;
   how.progress = [cancelled = loads_cancelled_,
                   tell = loading_.begin(entry.log.name)](const RecoveryProgress& p) mutable {
     tell(p);
@@ -343,8 +333,7 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
     loading_.end();
     if (log) {
       found_.erase(name, entry.root);
-      if (const PartitionRegistration* partition = replicas_.assigned(id)) {
-        if (partition->replicas.size() > 1) doubt_impossible_epoch(**log, partition->leader_epoch);
+      if (replicas_.assigned(id)) {
         if (const auto given_up = verdicts_.find(id);
             !starting_ && given_up != verdicts_.end() && given_up->second.missing)
           given_up->second.missing = false;

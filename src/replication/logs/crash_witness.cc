@@ -14,7 +14,7 @@ namespace {
 // Slot 0 is the header. Its epoch is stored plus one, so that zeros mean "not armed".
 constexpr size_t kWitnessEpochWord = 0, kWitnessFingerprintWord = 1;
 constexpr size_t kWitnessSlotsPerPage = std::tuple_size_v<io::KeptMemory::Page> / WitnessSlot::kWords;
-constexpr std::string_view kWitnessLayout = "layout 1";  // part of the fingerprint
+constexpr std::string_view kWitnessLayout = "layout 2";  // part of the fingerprint
 
 std::unexpected<io::IoError> no_claim(std::string why) {
   return std::unexpected(io::IoError{io::IoError::Kind::kFailed, std::move(why)});

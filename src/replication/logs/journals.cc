@@ -1,7 +1,7 @@
 #include "replication/logs/journals.h"
 
 #include "log/journal/driver/journal.h"
-#include "metadata/features.h"
+#include "metadata/safety_version.h"
 
 namespace moldau {
 
@@ -18,11 +18,7 @@ std::shared_ptr<Journal> Journals::of(std::string_view root) const {
 }
 
 void Journals::apply(const ClusterImage& image) const {
-  bool allowed = true;
-  image.brokers().for_each([&](BrokerId, const BrokerRegistration& broker) {
-    const auto own = broker.features.find(kMoldauFeature);
-    allowed = allowed && own != broker.features.end() && own->second.max_level >= kMoldauVersionWithJournal;
-  });
+  const bool allowed = all_brokers_have(image, kMoldauVersionWithJournal);
   for (const auto& [root, journal] : by_root_) journal->set_allowed(allowed);
 }
 

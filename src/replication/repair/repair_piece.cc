@@ -28,36 +28,21 @@ struct CopiedRun {
   Offset intact_from{-1};
 };
 
-bool has_own_lineage(const RepairTarget& target, const RepairSource& source, const FetchedCopy& copy,
-                     const BatchFrame& batch, Bytes bytes) {
+bool has_same_history(const RepairTarget& target, const RepairSource& source, const FetchedCopy& copy,
+                      const BatchFrame& batch) {
   const auto own = target.epochs.epoch_for_offset(batch.last_offset);
-  const auto entries = target.epochs.entries();
-  const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
-  const bool precedes_epoch = next != entries.end() && next->start <= target.range.end;
-  // The damage may hide the next epoch's start, or a whole epoch before it. A deposed leader has other records there.
-  const bool may_be_guess =
-      precedes_epoch && (next->start >= target.range.end - 1 || own < LeaderEpoch(next->epoch.value - 1));
-  // Then the damaged batch's own header decides. After a power loss, no high watermark or ISR may be left to do so.
-  if (may_be_guess && source.serves_repairs && batch.leader_epoch.value >= 0 && own <= batch.leader_epoch &&
-      batch.leader_epoch < next->epoch && target.range.first_header &&
-      target.range.first_header->matches({batch.base_offset, batch.leader_epoch},
-                                         BatchHeader(bytes.data()).crc()))
-    return true;
+  // If an epoch begins right behind the range, this log may lack its first batches, because of compaction or the damage itself.
+  const auto following = target.epochs.epoch_for_offset(target.range.end);
+  // Then a deposed leader has other records there, in the older epoch.
   if (own == batch.leader_epoch)
-    return !may_be_guess || source.in_sync || batch.last_offset < copy.high_watermark;
-  // Both logs followed the next epoch's leader, so they agree on its earlier batches.
-  if (source.serves_repairs && precedes_epoch && next->epoch == batch.leader_epoch) return true;
-  if (batch.last_offset >= std::min(target.high_watermark, copy.high_watermark)) return false;
-  // The damage may hide whole epochs. The other replica cannot get in sync before this log has them.
-  if (source.serves_repairs && may_be_guess && own < batch.leader_epoch && batch.leader_epoch < next->epoch)
-    return true;
-  if (!source.in_sync) return false;
+    return following == own || source.in_sync || batch.last_offset < copy.high_watermark;
+  if (source.serves_repairs && following == batch.leader_epoch && following > own) return true;
+  // Otherwise the epochs prove nothing, so both replicas must know the batch to be committed.
+  if (!source.in_sync || batch.last_offset >= std::min(target.high_watermark, copy.high_watermark))
+    return false;
   if (!own || batch.leader_epoch == kNoLeaderEpoch) return true;
-  // This log may never have seen the first batches of an epoch, because of compaction or of the damage itself.
-  if (!source.serves_repairs || !source.both_in_sync) return false;
-  // Recovery can only guess where an epoch begins among damaged batches.
-  if (batch.leader_epoch < *own) return std::prev(next)->start >= target.range.first;
-  return precedes_epoch && batch.leader_epoch <= next->epoch;
+  return source.serves_repairs && source.both_in_sync && batch.leader_epoch > own &&
+         batch.leader_epoch < following;
 }
 
 // The checksum omits the base offset, but a raised one overlaps the next batch.
@@ -87,7 +72,7 @@ CopiedRun read_copied_run(const RepairTarget& target, const RepairSource& source
       if (const auto next = parse_batch_frame(rest)) run.intact_from = next->base_offset;
       break;
     }
-    if (!has_own_lineage(target, source, copy, *frame, bytes)) {
+    if (!has_same_history(target, source, copy, *frame)) {
       run.stopped_by = "it has another leader epoch";
       break;
     }

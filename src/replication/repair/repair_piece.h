@@ -1,8 +1,7 @@
 // Decides which part of another replica's response may replace damaged offsets (docs/internals/repair.md). Pure.
 //
 // Invariants
-//   SameLineage     a batch is taken only if it has this log's leader epoch at its offset, or both replicas know it as committed.
-//                   Where the damage hides the epoch, the damaged batch's header may identify it
+//   SameHistory     a batch is taken only if it has this log's leader epoch at its offset, or both replicas know it as committed
 //   NoResurrection  a copy that was compacted differently is taken only under coordinated compaction, and without aborted records
 #pragma once
 #include <string>
@@ -39,7 +38,7 @@ struct RepairPiece {
     kUsable,
     kHasGaps,   // usable as the last resort: the topic is not compacted, but the copy lacks records
     kNotYet,    // the copy is intact, and may become usable
-    kUnusable,  // damaged, or of another lineage
+    kUnusable,  // damaged, or with other leader epochs
   };
   Verdict verdict = Verdict::kUnusable;
   // The piece covers the offsets from `RepairTarget::from` up to here. kUnusable: the copy may be intact from here on; -1: unknown.

@@ -64,14 +64,12 @@ TEST_F(RepairPieceTest, StopsWhereTheCopyDiverges) {
   EXPECT_EQ(plan(batches({10, 11, 12}, {}, 2)).verdict, Verdict::kUnusable);
 }
 
-TEST_F(RepairPieceTest, InSyncCopyCorrectsAnEpochThatBeginsInTheDamage) {
-  epochs_.assign(LeaderEpoch(4), Offset(10));  // recovery's guess; the epoch began at offset 12
+TEST_F(RepairPieceTest, AnInSyncCopyBringsAnEpochThatCompactionHasRemovedHere) {
+  epochs_.assign(LeaderEpoch(5), target_.range.end);
   const std::string copy = batches({10, 11}) + batches({12}, {}, 4);
-  const RepairPiece piece = plan(copy);
-  EXPECT_EQ(piece.verdict, Verdict::kUsable);
-  EXPECT_EQ(piece.batches, copy);
+  EXPECT_EQ(plan(copy).batches, copy);
   source_.both_in_sync = false;
-  EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
+  EXPECT_EQ(plan(copy).end, Offset(12));
 }
 
 TEST_F(RepairPieceTest, TheEpochThatFollowsTheDamageNeedsNoInSyncCopy) {
@@ -80,36 +78,13 @@ TEST_F(RepairPieceTest, TheEpochThatFollowsTheDamageNeedsNoInSyncCopy) {
   EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 5)).end, Offset(13));
 }
 
-TEST_F(RepairPieceTest, EarlierEpochsOfAnOutOfSyncCopyMustBeCommittedWhereAnEpochMayBeHidden) {
+TEST_F(RepairPieceTest, BeforeANewEpochAnOutOfSyncCopyMustBeCommitted) {
   epochs_.assign(LeaderEpoch(5), target_.range.end);
   source_.in_sync = source_.both_in_sync = false;
   for (const int64_t committed : {11, 12, 13}) {
     copy_.high_watermark = Offset(committed);
-    EXPECT_EQ(plan(batches({10, 11}) + batches({12}, {}, 4)).end, Offset(committed));
+    EXPECT_EQ(plan(batches({10, 11, 12})).end, Offset(committed));
   }
-}
-
-TEST_F(RepairPieceTest, TheDamagedHeaderVouchesOnlyForItsOwnBatch) {
-  epochs_.assign(LeaderEpoch(5), target_.range.end);
-  source_.in_sync = source_.both_in_sync = false;
-  copy_.high_watermark = Offset(0);
-  for (const int32_t epoch : {3, 4}) {
-    const std::string copy = batches({10, 11, 12}, {}, epoch);
-    const uint32_t crc = BatchHeader(as_bytes(copy).data()).crc();
-    range_.first_header = {{Offset(10), LeaderEpoch(epoch)}, crc};
-    EXPECT_EQ(plan(copy).end, Offset(11));
-    range_.first_header = {{Offset(10), LeaderEpoch(5)}, crc};
-    EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
-    range_.first_header = {{Offset(10), LeaderEpoch(epoch)}, crc + 1, crc + 2};
-    EXPECT_EQ(plan(copy).verdict, Verdict::kUnusable);
-  }
-}
-
-TEST_F(RepairPieceTest, AWholeEpochMayBeHiddenBeforeAKnownStart) {
-  epochs_.assign(LeaderEpoch(5), Offset(11));
-  source_.in_sync = source_.both_in_sync = false;
-  copy_.high_watermark = Offset(10);
-  EXPECT_EQ(plan(batches({10, 11, 12})).verdict, Verdict::kUnusable);
 }
 
 TEST_F(RepairPieceTest, BatchesWithoutEpochMustBeCommitted) {

@@ -155,6 +155,16 @@ void PartitionDamage::replace(Offset first, Offset end, std::string batches, Log
       std::move(done));
 }
 
+void PartitionDamage::accept_headers(Offset segment, LogOwner::Done done) {
+  host_.logger.error("repair", fmt::format("{}: no other replica has segment {}, so its records are served "
+                                           "although one batch may have a wrong offset or leader epoch",
+                                           owner_.name(), segment.value));
+  change_log(
+      Change::kOther,
+      [segment](Log& log, WallMs now_ms) { return moldau::accept_headers(log, segment, now_ms); },
+      std::move(done));
+}
+
 Status PartitionDamage::check_skip(Offset first, Offset last, bool force) const {
   for (const ports::Damage& range : ranges_) {
     if (range.last < first || range.first > last) continue;

@@ -22,6 +22,7 @@ class PartitionDamage {
   void when_available(std::move_only_function<void(bool)> task);
   // See replace_damaged(). Call it from a task of when_available().
   void replace(Offset first, Offset end, std::string batches, LogOwner::Done done);
+  void accept_headers(Offset segment, LogOwner::Done done);  // likewise
   // Gives up the ranges that lie within these offsets. Without `force`, only if no replica has an intact copy.
   void skip(Offset first, Offset last, bool force, LogOwner::Done done);
 

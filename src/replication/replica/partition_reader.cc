@@ -74,8 +74,6 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
     if (request.replica && !role_.accepts_records()) outcome = {.error = ErrorCode::kNotLeaderOrFollower};
     return read;
   }
-  if (request.replica && has_unproven_tail(request.replica->id, part))
-    return {.outcome = {.error = ErrorCode::kKafkaStorageError}};
   if (log().is_remote(part.offset)) {  // neither settled nor a follower's progress
     if (request.replica) outcome.error = ErrorCode::kOffsetMovedToTieredStorage;
     read.not_here = !request.replica;
@@ -171,13 +169,6 @@ bool PartitionReader::diverges(const ports::FetchPart& part, ports::FetchOutcome
   else
     outcome.diverging = std::pair(end->epoch, end->end_offset);
   return true;
-}
-
-// A deposed leader's log may end where this one only seems to leave that epoch. It waits for the repair, or it would supply it.
-bool PartitionReader::has_unproven_tail(BrokerId follower, const ports::FetchPart& part) const {
-  return log().damage().hides_epochs_before(part.offset) && role_.leader() &&
-         !lists(role_.leader()->isr(), follower) &&
-         log().leader_epochs().epoch_for_offset(part.offset) > part.last_fetched_epoch;
 }
 
 // A follower that isn't in sync gets nothing while those of its kind get more than they may.

@@ -45,7 +45,6 @@ class PartitionReader {
   Offset readable_end(const ports::FetchRequest& request) const;
   ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
   bool diverges(const ports::FetchPart& part, ports::FetchOutcome& outcome) const;
-  bool has_unproven_tail(BrokerId follower, const ports::FetchPart& part) const;
   bool is_held_back(const ports::FetchRequest& request) const;
   bool is_settled(const ports::FetchRequest& request, const ports::FetchPart& part,
                   const ports::FetchOutcome& outcome) const;

@@ -134,10 +134,10 @@ class DamageWorkload final : public Workload {
 
   // ---- allowances
 
-  // Without the crash witness, recovery takes damage for a torn write unless the disk proves that the bytes were durable.
+  // Without the crash witness, recovery takes damage for a torn write unless the disk proves that the bytes were durable. With
+  // it, a replica fetches its unsynced records again, which needs the other replicas to have them intact.
   void undo_torn_writes(Node& node) {
     SimFileSystem& disk = node.machine->disk();
-    if (node.served_on_mount == disk.mounts()) return;
     for (const auto& [id, harms] : harms_) {
       const std::string directory =
           find_log_directory(cluster_, BrokerId(node.id), invariants_.partition(id));
@@ -149,8 +149,16 @@ class DamageWorkload final : public Workload {
           return torn.broker == harm.broker && torn.last >= durable_end && torn.first <= harm.last;
         });
       };
+      const auto is_own = [&](const Harm& harm) { return harm.broker.value == node.id; };
+      if (node.served_on_mount == disk.mounts() && std::ranges::all_of(harms, is_own)) {
+        PartitionLedger& ledger = invariants_.partition(id);
+        if (const auto sight = ledger.replicas().find(BrokerId(node.id));
+            sight != ledger.replicas().end() && std::ranges::any_of(harms, is_in_torn_part))
+          ledger.damaged(sight->first, durable_end, sight->second.log_end - 1);
+        continue;
+      }
       for (auto harm = harms.rbegin(); harm != harms.rend(); ++harm)
-        if (harm->broker.value == node.id && is_in_torn_part(*harm) && undo(*harm, disk, directory))
+        if (is_own(*harm) && is_in_torn_part(*harm) && undo(*harm, disk, directory))
           allow(cluster_.rare(), Allowance::kTornWrite);
     }
   }

@@ -21,6 +21,12 @@ const DamagedRange* next_damaged_records(const Log& log, Offset from) {
   return at == ranges.end() ? nullptr : &*at;
 }
 
+// A repair that has begun has forgotten the sum, and may have overwritten a part of a batch.
+bool has_only_wrong_sum(const Log& log, const DamagedRange& range) {
+  const SegmentSet& segments = log.parts().segments;
+  return range.reason == kWrongHeaderSum && segments[segments.floor(range.segment)].header_sum;
+}
+
 FetchedCopy fetched_copy_of(const protocol::FetchResponse::PartitionData& data) {
   FetchedCopy copy{.records = data.records ? data.records->bytes() : Bytes(),
                    .high_watermark = Offset(data.high_watermark),
@@ -86,6 +92,12 @@ void RepairRun::fetch(Partition& partition) {
   if ((!source || search_->is_last_resort()) && !std::exchange(remote_tried_, true))
     return read_remote(partition);
   if (!source && std::exchange(may_use_own_, false) && read_own(partition, *range)) return;
+  if (!source && search_->waiting_for().empty() && has_only_wrong_sum(partition.log(), *range)) {
+    next_ = range->end;
+    return partition.damage().accept_headers(
+        range->segment,
+        lifetime_.guard([this](const Status& /*accepted*/) { then(&RepairRun::begin_search); }));
+  }
   if (!source) {
     const Offset end = std::min(search_->resume_at().value_or(range->end), range->end);
     // A deletion leaves no records before those that it removes.
