@@ -345,7 +345,7 @@ TEST_F(Recovery, AnOldSnapshotRevivesNoTransactionThatCompactionHasRemoved) {
   ASSERT_TRUE(open(end, true));
   EXPECT_EQ(log->last_stable_offset(end), stable);
 
-  log->damage().add_doubt({.from = old});
+  log->damage().add_stale_producer_state({.from = old});
   ASSERT_TRUE(detached([&](Log& l) { return repair_locally(l, now); }));
   EXPECT_EQ(log->last_stable_offset(end), stable);
 }

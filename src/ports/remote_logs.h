@@ -11,7 +11,7 @@ using EpochStarts = std::vector<OffsetAndEpoch>;
 // The part of a replica's log that only the remote tier has.
 struct RemoteRange {
   TopicPartition partition;
-  EpochStarts epochs;  // of the whole log; segments of another lineage are ignored
+  EpochStarts epochs;  // of the whole log; segments of another epoch history are ignored
   Offset log_start;
   Offset local_start;
 };
@@ -54,7 +54,7 @@ class RemoteLogs {
  public:
   virtual ~RemoteLogs() = default;
 
-  // The end of the gapless run of finished segments of this lineage from `from`; `from` if there is none. nullopt: the metadata is
+  // The end of the gapless run of finished segments of this epoch history from `from`; `from` if there is none. nullopt: the metadata is
   // not loaded.
   virtual std::optional<Offset> covered_end(const TopicPartition& partition, const EpochStarts& epochs,
                                             Offset from) const = 0;
@@ -70,7 +70,7 @@ class RemoteLogs {
   };
   using RecheckDone = std::move_only_function<void(Offset)>;
   virtual void recheck(io::Lane& from, Recheck request, RecheckDone done) = 0;
-  // Whether a finished segment of any lineage ends at or after `from`. nullopt: the metadata is not loaded.
+  // Whether a finished segment of any epoch history ends at or after `from`. nullopt: the metadata is not loaded.
   virtual std::optional<bool> has_segments(const TopicPartition& partition, Offset from) const = 0;
 
   // `done` never waits for the store. If its result is kPending, `retry` runs after it, when another read is worthwhile.

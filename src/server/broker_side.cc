@@ -372,7 +372,7 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
                               "asking to be fenced: " + parts_.disks.stalls().describe());
     heartbeat.want_fence = true;
   }
-  // In doubt it is sent, because without a comparison the broker trusts its own clock.
+  // It is also sent to a controller whose release is unknown, because without a comparison the broker trusts its own clock.
   if (!controller || has_conflicts_version(controller->features))
     heartbeat.clock_ms = home_.clock().wall_ms();
   // A broker that cannot follow the metadata log would not learn that it has been elected.

@@ -28,8 +28,8 @@ struct NamedPartition {
 };
 
 // A replica's leader epochs, as in LeaderEpochs::entries().
-using Lineage = std::span<const EpochEntry>;
-std::optional<LeaderEpoch> epoch_in_lineage(Lineage lineage, Offset offset);
+using EpochHistory = std::span<const EpochEntry>;
+std::optional<LeaderEpoch> epoch_in_history(EpochHistory epoch_history, Offset offset);
 
 using SegmentEpochs = absl::InlinedVector<EpochEntry, 1>;  // most segments have one
 
@@ -54,17 +54,17 @@ struct RemoteSegment {
   bool is_valid() const;
   // nullopt outside the segment.
   std::optional<LeaderEpoch> epoch_at(Offset offset) const;
-  // The first offset whose epoch both the segment and the lineage know. It may lie after the segment.
-  Offset first_comparable(Lineage lineage) const;
-  // Where the latest epoch of both the segment and the lineage ends in either, but at least `from`. They are one log below that
+  // The first offset whose epoch both the segment and the epoch history know. It may lie after the segment.
+  Offset first_comparable(EpochHistory epoch_history) const;
+  // Where the latest epoch of both the segment and the epoch history ends in either, but at least `from`. They are one log below that
   // offset, even if compaction has left them different starts of epochs. After an unclean election only a segment's beginning may
   // belong to the log: serve nothing from this offset on.
-  Offset agrees_until(Lineage lineage, Offset from) const;
-  // True if the segment ends inside the log, and agrees with the lineage wherever both have offsets.
-  bool is_within(Lineage lineage, Offset log_end) const;
+  Offset agrees_until(EpochHistory epoch_history, Offset from) const;
+  // True if the segment ends inside the log, and agrees with the epoch history wherever both have offsets.
+  bool is_within(EpochHistory epoch_history, Offset log_end) const;
 };
 
-// RemoteSegment::epochs for the offsets from `start` to `end`, inclusive. Empty if the lineage begins after `end`.
-SegmentEpochs epochs_between(Lineage lineage, Offset start, Offset end);
+// RemoteSegment::epochs for the offsets from `start` to `end`, inclusive. Empty if the epoch history begins after `end`.
+SegmentEpochs epochs_between(EpochHistory epoch_history, Offset start, Offset end);
 
 }  // namespace moldau::tiered

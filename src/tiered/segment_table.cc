@@ -28,11 +28,11 @@ const RemoteSegment* SegmentTable::get(Offset end_offset, const Uuid& id) const 
   return found ? found : unfinished_.find(key);
 }
 
-const RemoteSegment* SegmentTable::find(Lineage lineage, Offset offset) const {
+const RemoteSegment* SegmentTable::find(EpochHistory epoch_history, Offset offset) const {
   const RemoteSegment* found = nullptr;
   for_each_finished(offset, [&](const RemoteSegment& segment) {
     if (found && !found->lost && segment.end_offset > found->end_offset) return false;
-    if (segment.agrees_until(lineage, offset) > offset &&
+    if (segment.agrees_until(epoch_history, offset) > offset &&
         (!found ||
          std::pair(!segment.lost, segment.event_timestamp) > std::pair(!found->lost, found->event_timestamp)))
       found = &segment;
@@ -41,16 +41,17 @@ const RemoteSegment* SegmentTable::find(Lineage lineage, Offset offset) const {
   return found;
 }
 
-Offset SegmentTable::covered_until(Lineage lineage, Offset from) const {
-  while (const RemoteSegment* segment = find(lineage, from)) from = segment->agrees_until(lineage, from);
+Offset SegmentTable::covered_until(EpochHistory epoch_history, Offset from) const {
+  while (const RemoteSegment* segment = find(epoch_history, from))
+    from = segment->agrees_until(epoch_history, from);
   return from;
 }
 
-Offset SegmentTable::stored_until(Lineage lineage, Offset from) const {
+Offset SegmentTable::stored_until(EpochHistory epoch_history, Offset from) const {
   Offset end = from;
-  for (const RemoteSegment* segment = find(lineage, from); segment && !segment->lost;
-       segment = find(lineage, from)) {
-    from = segment->agrees_until(lineage, from);
+  for (const RemoteSegment* segment = find(epoch_history, from); segment && !segment->lost;
+       segment = find(epoch_history, from)) {
+    from = segment->agrees_until(epoch_history, from);
     if (from == segment->next_offset()) end = from;
   }
   return end;
@@ -65,11 +66,11 @@ bool SegmentTable::covers(const RemoteSegment& segment) const {
   return true;
 }
 
-const RemoteSegment* SegmentTable::find_longest(Lineage lineage, Offset offset) const {
+const RemoteSegment* SegmentTable::find_longest(EpochHistory epoch_history, Offset offset) const {
   const RemoteSegment* found = nullptr;
   for_each_finished(offset, [&](const RemoteSegment& segment) {
-    const Offset end = segment.agrees_until(lineage, offset);
-    if (end > offset && (!found || end >= found->agrees_until(lineage, offset))) found = &segment;
+    const Offset end = segment.agrees_until(epoch_history, offset);
+    if (end > offset && (!found || end >= found->agrees_until(epoch_history, offset))) found = &segment;
     return segment.end_offset - max_span_ <= offset;
   });
   return found;
@@ -90,23 +91,23 @@ std::vector<RemoteSegment> SegmentTable::replacements(const RemoteSegment& segme
   return found;
 }
 
-std::optional<Offset> SegmentTable::first_covered(Lineage lineage, Offset from) const {
+std::optional<Offset> SegmentTable::first_covered(EpochHistory epoch_history, Offset from) const {
   std::optional<Offset> lowest;
   for_each_finished(from, [&](const RemoteSegment& segment) {
-    const Offset first = std::max(from, segment.first_comparable(lineage));
-    if (segment.agrees_until(lineage, first) > first && (!lowest || first < *lowest)) lowest = first;
+    const Offset first = std::max(from, segment.first_comparable(epoch_history));
+    if (segment.agrees_until(epoch_history, first) > first && (!lowest || first < *lowest)) lowest = first;
     return !lowest || (*lowest > from && segment.end_offset - max_span_ < *lowest);
   });
   return lowest;
 }
 
-std::optional<Offset> SegmentTable::highest_offset(Lineage lineage, Offset log_end) const {
+std::optional<Offset> SegmentTable::highest_offset(EpochHistory epoch_history, Offset log_end) const {
   // The map only iterates forward, so search ever longer tails.
   for (Offset from = max_end_;;) {
     Offset highest{-1};
     for_each_finished(from, [&](const RemoteSegment& segment) {
-      const Offset first = segment.first_comparable(lineage);
-      const Offset end = std::min(segment.agrees_until(lineage, first), log_end);
+      const Offset first = segment.first_comparable(epoch_history);
+      const Offset end = std::min(segment.agrees_until(epoch_history, first), log_end);
       if (end > first) highest = std::max(highest, end - int64_t{1});
       return true;
     });

@@ -1,5 +1,5 @@
 // SegmentTable: the remote segments of one partition, ordered by end offset. Segments may overlap, because replicas roll at
-// different offsets, and may belong to a discarded lineage.
+// different offsets, and may belong to a discarded epoch history.
 //
 // A copy takes constant time and shares the memory. Different copies may be used on different lanes. A pointer into a table is
 // valid until that copy changes or is destroyed.
@@ -22,23 +22,23 @@ class SegmentTable {
   bool empty() const { return finished_.empty() && unfinished_.empty(); }
   size_t finished_count() const { return finished_.size(); }
   size_t unfinished_count() const { return unfinished_.size(); }
-  int64_t finished_bytes() const { return finished_bytes_; }  // of all lineages
+  int64_t finished_bytes() const { return finished_bytes_; }  // of all epoch histories
 
-  // A finished segment that has `offset` in this lineage, or nullptr. It prefers one that is not lost, and the later of two uploads.
-  const RemoteSegment* find(Lineage lineage, Offset offset) const;
-  // The first offset from `from` on that no finished segment has in this lineage. Linear in the segments that it passes.
-  Offset covered_until(Lineage lineage, Offset from) const;
+  // A finished segment that has `offset` in this epoch history, or nullptr. It prefers one that is not lost, and the later of two uploads.
+  const RemoteSegment* find(EpochHistory epoch_history, Offset offset) const;
+  // The first offset from `from` on that no finished segment has in this epoch history. Linear in the segments that it passes.
+  Offset covered_until(EpochHistory epoch_history, Offset from) const;
   // The same without lost segments, and without last ones whose end was discarded: a restore needs a segment's end state.
-  Offset stored_until(Lineage lineage, Offset from) const;
+  Offset stored_until(EpochHistory epoch_history, Offset from) const;
   // True if finished segments that are not lost have all records of `segment`.
   bool covers(const RemoteSegment& segment) const;
   // Finished segments that together have all records of `segment`, and those that overlap their end, in order.
   // Empty unless covers().
   std::vector<RemoteSegment> replacements(const RemoteSegment& segment) const;
-  // The lowest offset from `from` on that a finished segment has in this lineage.
-  std::optional<Offset> first_covered(Lineage lineage, Offset from) const;
-  // The highest offset below `log_end` that a finished segment has in this lineage. There may be gaps below it.
-  std::optional<Offset> highest_offset(Lineage lineage, Offset log_end) const;
+  // The lowest offset from `from` on that a finished segment has in this epoch history.
+  std::optional<Offset> first_covered(EpochHistory epoch_history, Offset from) const;
+  // The highest offset below `log_end` that a finished segment has in this epoch history. There may be gaps below it.
+  std::optional<Offset> highest_offset(EpochHistory epoch_history, Offset log_end) const;
 
   // The finished segments that end at or after `from`, until `visit(segment)` returns false.
   template <class Visit>
@@ -76,7 +76,7 @@ class SegmentTable {
   using Key = std::pair<Offset, Uuid>;
   using Map = PersistentMap<Key, RemoteSegment>;
 
-  const RemoteSegment* find_longest(Lineage lineage, Offset offset) const;
+  const RemoteSegment* find_longest(EpochHistory epoch_history, Offset offset) const;
 
   Map finished_;
   Map unfinished_;

@@ -10,7 +10,8 @@ namespace {
 using enum SegmentState;
 
 TEST(SegmentTableTest, LookupsAgreeWithAScanOfEveryOffset) {
-  const auto ours = lineage({{0, 0}, {2, 10}, {5, 22}}), discarded = lineage({{0, 0}, {2, 10}, {3, 25}});
+  const auto ours = epoch_history({{0, 0}, {2, 10}, {5, 22}}),
+             discarded = epoch_history({{0, 0}, {2, 10}, {3, 25}});
   const std::vector<RemoteSegment> all = {segment(1, 0, 4, ours),        segment(2, 3, 12, ours),
                                           segment(3, 5, 6, ours),        segment(4, 13, 27, discarded),
                                           segment(5, 28, 90, discarded), segment(6, 20, 29, ours),
@@ -24,7 +25,7 @@ TEST(SegmentTableTest, LookupsAgreeWithAScanOfEveryOffset) {
     for (Offset at{39}; at.value >= 0; --at.value) {
       bool covered = false;
       table.for_each([&](const RemoteSegment& each) {
-        covered = covered || (each.state == kCopyFinished && each.epoch_at(at) == epoch_in_lineage(ours, at));
+        covered = covered || (each.state == kCopyFinished && each.epoch_at(at) == epoch_in_history(ours, at));
       });
       if (covered) first = at;
       if (!covered) gap = at;
@@ -37,25 +38,25 @@ TEST(SegmentTableTest, LookupsAgreeWithAScanOfEveryOffset) {
   }
 }
 
-TEST(SegmentTableTest, LineageIgnoresEmptyEpochsAndDeletedRecords) {
-  const RemoteSegment kafkas = segment(1, 0, 19, lineage({{0, 0}, {1, 10}, {2, 10}}));
-  EXPECT_TRUE(kafkas.is_within(lineage({{0, 0}, {2, 10}}), Offset(20)));
-  EXPECT_TRUE(kafkas.is_within(lineage({{2, 15}, {3, 20}}), Offset(20)));
-  EXPECT_FALSE(kafkas.is_within(lineage({{0, 0}, {2, 10}}), Offset(19)));
-  EXPECT_FALSE(kafkas.is_within(lineage({{0, 0}, {2, 10}, {3, 19}}), Offset(30)));
+TEST(SegmentTableTest, EpochHistoryIgnoresEmptyEpochsAndDeletedRecords) {
+  const RemoteSegment kafkas = segment(1, 0, 19, epoch_history({{0, 0}, {1, 10}, {2, 10}}));
+  EXPECT_TRUE(kafkas.is_within(epoch_history({{0, 0}, {2, 10}}), Offset(20)));
+  EXPECT_TRUE(kafkas.is_within(epoch_history({{2, 15}, {3, 20}}), Offset(20)));
+  EXPECT_FALSE(kafkas.is_within(epoch_history({{0, 0}, {2, 10}}), Offset(19)));
+  EXPECT_FALSE(kafkas.is_within(epoch_history({{0, 0}, {2, 10}, {3, 19}}), Offset(30)));
 }
 
 TEST(SegmentTableTest, ACommonEpochCoversTheOffsetsBeforeIt) {
   SegmentTable table;
-  table.put(segment(1, 0, 19, lineage({{0, 0}, {1, 3}, {2, 5}})));
-  EXPECT_EQ(table.covered_until(lineage({{0, 0}, {2, 10}}), Offset(7)), Offset(20));
-  EXPECT_EQ(table.covered_until(lineage({{0, 0}, {2, 25}}), Offset(0)), Offset(20));
-  EXPECT_EQ(table.covered_until(lineage({{2, 0}, {3, 15}}), Offset(0)), Offset(15));
-  EXPECT_EQ(table.covered_until(lineage({{0, 0}, {3, 10}}), Offset(0)), Offset(3));
+  table.put(segment(1, 0, 19, epoch_history({{0, 0}, {1, 3}, {2, 5}})));
+  EXPECT_EQ(table.covered_until(epoch_history({{0, 0}, {2, 10}}), Offset(7)), Offset(20));
+  EXPECT_EQ(table.covered_until(epoch_history({{0, 0}, {2, 25}}), Offset(0)), Offset(20));
+  EXPECT_EQ(table.covered_until(epoch_history({{2, 0}, {3, 15}}), Offset(0)), Offset(15));
+  EXPECT_EQ(table.covered_until(epoch_history({{0, 0}, {3, 10}}), Offset(0)), Offset(3));
 }
 
 TEST(SegmentTableTest, ALastSegmentWithADiscardedEndDoesNotCountAsStored) {
-  const auto former = lineage({{0, 0}}), ours = lineage({{0, 0}, {2, 17}});
+  const auto former = epoch_history({{0, 0}}), ours = epoch_history({{0, 0}, {2, 17}});
   for (const RemoteSegment& later : {segment(3, 0, 16, ours), segment(3, 17, 25, ours)}) {
     SegmentTable table;
     table.put(segment(1, 0, 11, former));

@@ -10,7 +10,7 @@ namespace {
 enum DamageRowKind : int64_t {
   kRangeRow = 1,
   kBadIndexesRow = 2,
-  kDoubtRow = 3,
+  kStaleProducerStateRow = 3,
   kDirtyRow = 4,
   kPresumedRow = 5,
   kFirstSnapshotRow = 7,  // 6 is taken: release 0.4 wrote it
@@ -36,14 +36,14 @@ bool LogDamage::contains(Offset offset) const {
   return range && range->first <= offset;
 }
 
-bool LogDamage::can_resolve_doubt() const {
-  return doubt_ && !lacks_first_snapshot_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
-           return range.segment >= doubt_->from && range.segment < doubt_->end;
+bool LogDamage::can_rebuild_producer_state() const {
+  return stale_ && !lacks_first_snapshot_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
+           return range.segment >= stale_->from && range.segment < stale_->end;
          });
 }
 
 bool LogDamage::needs_local_repair() const {
-  return can_resolve_doubt() ||
+  return can_rebuild_producer_state() ||
          std::ranges::any_of(ranges_, [&](const DamagedRange& range) { return hides_nothing(range); }) ||
          std::ranges::any_of(bad_indexes_, [&](Offset segment) { return in_segment(segment).empty(); });
 }
@@ -74,18 +74,18 @@ void LogDamage::set_bad_indexes(Offset segment, bool bad) {
   if (bad ? bad_indexes_.insert(segment).second : bad_indexes_.erase(segment) > 0) changed();
 }
 
-void LogDamage::add_doubt(StateDoubt doubt) {
-  if (doubt_)
-    doubt = {std::min(doubt.from, doubt_->from), std::max(doubt.end, doubt_->end),
-             std::min(doubt.transactions, doubt_->transactions)};
-  if (doubt_ == doubt) return;
-  doubt_ = doubt;
+void LogDamage::add_stale_producer_state(StaleProducerState stale) {
+  if (stale_)
+    stale = {std::min(stale.from, stale_->from), std::max(stale.end, stale_->end),
+             std::min(stale.transactions, stale_->transactions)};
+  if (stale_ == stale) return;
+  stale_ = stale;
   changed();
 }
 
-void LogDamage::clear_doubt() {
-  if (!doubt_) return;
-  doubt_.reset();
+void LogDamage::clear_stale_producer_state() {
+  if (!stale_) return;
+  stale_.reset();
   lacks_first_snapshot_ = false;
   changed();
 }
@@ -124,7 +124,7 @@ void LogDamage::set_log_start(Offset log_start) {
 void LogDamage::forget(Offset from, Offset end) {
   const auto goes = [&](Offset segment) { return segment >= from && segment < end; };
   clear_suspects(from, end);
-  if (doubt_ && doubt_->from >= from && doubt_->end <= end) clear_doubt();
+  if (stale_ && stale_->from >= from && stale_->end <= end) clear_stale_producer_state();
   const size_t ranges =
       std::erase_if(ranges_, [&](const DamagedRange& range) { return goes(range.segment); });
   if (ranges + std::erase_if(bad_indexes_, goes) > 0) changed();
@@ -142,7 +142,9 @@ std::vector<DamageRow> LogDamage::rows() const {
   for (const DamagedRange& range : ranges_)
     rows.push_back({kRangeRow, range.segment.value, range.first.value, range.end.value});
   for (const Offset segment : bad_indexes_) rows.push_back({kBadIndexesRow, segment.value, 0, 0});
-  if (doubt_) rows.push_back({kDoubtRow, doubt_->from.value, doubt_->end.value, doubt_->transactions.value});
+  if (stale_)
+    rows.push_back(
+        {kStaleProducerStateRow, stale_->from.value, stale_->end.value, stale_->transactions.value});
   if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
@@ -162,7 +164,8 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kRangeRow)
       damage.ranges_.push_back({.first = Offset(row[2]), .end = Offset(row[3]), .segment = at});
     if (row[0] == kBadIndexesRow) damage.bad_indexes_.insert(at);
-    if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
+    if (row[0] == kStaleProducerStateRow)
+      damage.stale_ = StaleProducerState{at, Offset(row[2]), Offset(row[3])};
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;

@@ -36,14 +36,14 @@ struct DamagedRange {
 };
 
 // The producer state was computed from batches of which some were damaged. It is computed again after their repair.
-struct StateDoubt {
+struct StaleProducerState {
   Offset from{0};  // the base offset of the first segment whose transaction index may be wrong
   Offset end =
       kBeyondAnyOffset;  // of the last one; without an end, the snapshots and the present state may be wrong too
   Offset transactions = kBeyondAnyOffset;  // from here up to `end`, it is unknown which records are aborted
 
   bool covers(Offset segment) const { return segment >= from && segment < end; }
-  bool operator==(const StateDoubt&) const = default;
+  bool operator==(const StaleProducerState&) const = default;
 };
 
 using DamageRow = std::array<int64_t, 4>;  // a kind, and up to three offsets
@@ -57,8 +57,8 @@ class LogDamage {
   bool contains(Offset offset) const;
   // True: call repair_locally(). It needs no other replica.
   bool needs_local_repair() const;
-  // False: nothing is damaged, suspected or in doubt.
-  bool any() const { return !ranges_.empty() || !suspects_.empty() || !bad_indexes_.empty() || doubt_; }
+  // False: nothing is damaged, suspected or stale.
+  bool any() const { return !ranges_.empty() || !suspects_.empty() || !bad_indexes_.empty() || stale_; }
 
   // Nothing proves that the ranges below this offset had records. What no replica has of them was deleted.
   Offset presumed_end() const { return presumed_end_; }
@@ -81,11 +81,11 @@ class LogDamage {
   void set_ranges(Offset segment, const std::vector<DamagedRange>& ranges);
   const std::set<Offset>& bad_indexes() const { return bad_indexes_; }  // base offsets of segments
   void set_bad_indexes(Offset segment, bool bad);
-  const std::optional<StateDoubt>& doubt() const { return doubt_; }
-  void add_doubt(StateDoubt doubt);
-  void clear_doubt();
-  bool can_resolve_doubt() const;
-  // The doubt lasts until the remote tier has supplied the producer state at the first local segment.
+  const std::optional<StaleProducerState>& stale_producer_state() const { return stale_; }
+  void add_stale_producer_state(StaleProducerState stale);
+  void clear_stale_producer_state();
+  bool can_rebuild_producer_state() const;
+  // The producer state stays stale until the remote tier has supplied the producer state at the first local segment.
   bool lacks_first_snapshot() const { return lacks_first_snapshot_; }
   void set_lacks_first_snapshot(bool lacks);
   bool hides_nothing(const DamagedRange& range) const {
@@ -108,7 +108,7 @@ class LogDamage {
   std::vector<DamagedRange> ranges_;
   std::set<Offset> suspects_;
   std::set<Offset> bad_indexes_;
-  std::optional<StateDoubt> doubt_;
+  std::optional<StaleProducerState> stale_;
   Offset log_start_{0};
   Offset presumed_end_{0};
   LogStatus status_ = LogStatus::kComplete;

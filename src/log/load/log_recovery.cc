@@ -79,7 +79,7 @@ io::IoStatus LogLoader::rebuild_indexes(size_t index) {
     log_.producers.replay(batch, how_.now_ms, &aborted);
   };
   TRY(examiner.walk(index, {on_batch, [&](const DamagedRange& range) {
-                              examiner.doubt_state(range, log_.segments.end_of(index));
+                              examiner.note_skipped_range(range, log_.segments.end_of(index));
                             }}));
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
   TRY(keep_damage(index, indexes));
@@ -88,7 +88,8 @@ io::IoStatus LogLoader::rebuild_indexes(size_t index) {
   // A full disk must not keep the log from loading.
   segment.offset_entries = segment.time_entries = segment.txn_entries = 0;
   log_.damage.set_bad_indexes(segment.base, true);
-  if (!aborted.empty()) log_.damage.add_doubt({segment.base, log_.segments.end_of(index), Offset(0)});
+  if (!aborted.empty())
+    log_.damage.add_stale_producer_state({segment.base, log_.segments.end_of(index), Offset(0)});
   return {};
 }
 
@@ -339,7 +340,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
   bool stopped = false;
   const auto keep = [&](const DamagedRange& range) {
     ranges.push_back(range);
-    examiner.doubt_state(range, kBeyondAnyOffset);
+    examiner.note_skipped_range(range, kBeyondAnyOffset);
     for (const EpochEntry& entry : stored_epochs_.entries())
       if (entry.start >= range.first && entry.start < std::min(range.end, judging.epochs_end))
         log_.epochs.assign(entry.epoch, entry.start);

@@ -179,16 +179,17 @@ void LogExaminer::record(size_t segment, const SegmentAudit::Findings& findings)
   const uint64_t before = log_.damage.version();
   if (findings.bad_lookups) log_.damage.set_bad_indexes(base, true);
   if (findings.bad_transactions)
-    log_.damage.add_doubt({base, std::max(log_.segments.end_of(segment), base + 1), Offset(0)});
+    log_.damage.add_stale_producer_state(
+        {base, std::max(log_.segments.end_of(segment), base + 1), Offset(0)});
   if (log_.damage.version() != before)
     log_.files.logger().warn("log", fmt::format("{}: an index of segment {} is damaged, and will be rebuilt",
                                                 log_.files.name(), base.value));
 }
 
 // Leaving out records changes nothing for other records. Leaving out a marker does, and that needs an open transaction.
-void LogExaminer::doubt_state(const DamagedRange& range, Offset end) {
+void LogExaminer::note_skipped_range(const DamagedRange& range, Offset end) {
   if (range.first < range.end)
-    log_.damage.add_doubt(
+    log_.damage.add_stale_producer_state(
         {range.segment, end, log_.producers.state().first_undecided().value_or(kBeyondAnyOffset)});
 }
 

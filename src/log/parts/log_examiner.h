@@ -64,8 +64,8 @@ class LogExaminer {
 
   void record(size_t segment, const SegmentAudit::Findings& findings);
   void record(size_t segment, const std::vector<DamagedRange>& ranges);
-  // For a replay that leaves out `range`; what it computes is in doubt up to `end`.
-  void doubt_state(const DamagedRange& range, Offset end);
+  // For a replay that leaves out `range`; what it computes is stale up to `end`.
+  void note_skipped_range(const DamagedRange& range, Offset end);
 
   // ---- blocking
 

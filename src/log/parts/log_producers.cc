@@ -78,7 +78,7 @@ io::IoResult<Offset> replay_producers(LogParts& log, Offset latest, Offset up_to
   // A transaction may have begun in the remote part. While the log loads, only the manifest has its start offset.
   if (!snapshot && log.options.may_be_remote() &&
       std::max(log.segments.log_start(), log.manifest->log_start()) < from) {
-    log.damage.add_doubt({from, kBeyondAnyOffset, Offset(0)});
+    log.damage.add_stale_producer_state({from, kBeyondAnyOffset, Offset(0)});
     log.damage.set_lacks_first_snapshot(true);
   }
   TRY(recall_batches(log, from));
@@ -90,7 +90,7 @@ io::IoResult<Offset> replay_producers(LogParts& log, Offset latest, Offset up_to
         log.producers.replay(batch, now_ms, nullptr);
     };
     const auto on_range = [&](const DamagedRange& range) {
-      if (range.end > from && range.first < up_to) examiner.doubt_state(range, kBeyondAnyOffset);
+      if (range.end > from && range.first < up_to) examiner.note_skipped_range(range, kBeyondAnyOffset);
     };
     TRY(examiner.walk(i, {on_batch, on_range}));
   }
@@ -113,7 +113,7 @@ io::IoStatus reload_producers(LogParts& log, Offset up_to, WallMs now_ms) {
   // An old snapshot can name a transaction whose records and marker compaction has removed since. Nothing would ever end it.
   for (;;) {
     const Offset open = log.producers.state().first_undecided().value_or(from);
-    if (open >= from || !may_be_compacted_away(log, open) || log.damage.doubt()) return {};
+    if (open >= from || !may_be_compacted_away(log, open) || log.damage.stale_producer_state()) return {};
     TRY_ASSIGN(from, replay_producers(log, open, up_to, now_ms));
   }
 }

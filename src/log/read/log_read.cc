@@ -254,12 +254,12 @@ Result<LogRead> LogReader::read(const ReadRequest& request, const std::shared_pt
                 log_.files.name() + ": no local segment has this offset");
   if (answered) install(*answered);
   Offset bound = std::min(request.upper_bound, log_.segments.end());
-  if (const auto& doubt = log_.damage.doubt();
-      doubt && request.aborted_transactions && request.offset < std::min(bound, doubt->end)) {
-    if (request.offset >= doubt->transactions || (request.only_aborted && bound > doubt->transactions))
+  if (const auto& stale = log_.damage.stale_producer_state();
+      stale && request.aborted_transactions && request.offset < std::min(bound, stale->end)) {
+    if (request.offset >= stale->transactions || (request.only_aborted && bound > stale->transactions))
       return fail(ErrorCode::kCorruptMessage,
                   log_.files.name() + ": damage hides which transactions were aborted");
-    bound = std::min(bound, doubt->transactions);
+    bound = std::min(bound, stale->transactions);
   }
   LogRead out;
   if (request.only_aborted) {

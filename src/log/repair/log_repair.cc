@@ -63,7 +63,7 @@ class LogRepair {
   io::IoStatus rebuild_lookups(size_t index);
   io::IoStatus rebuild_transactions(size_t index);
   io::IoStatus forget_deleted_transactions();
-  io::IoStatus rebuild_state(const StateDoubt& doubt);
+  io::IoStatus rebuild_state(const StaleProducerState& stale);
   io::IoStatus drop_compacted_transactions();
   std::string path(Offset base, std::string_view suffix) const { return log_.files.path(base, suffix); }
 
@@ -87,9 +87,9 @@ Status LogRepair::flush() {
 Status LogRepair::prepare() {
   TRY(log_.files.usable());
   const Offset active = log_.segments.active().base;
-  const bool affects_active =
-      !damage_.in_segment(active).empty() || damage_.bad_indexes().contains(active) ||
-      (damage_.can_resolve_doubt() && (damage_.doubt()->end > active || !log_.segments.cleaned_to()));
+  const bool affects_active = !damage_.in_segment(active).empty() || damage_.bad_indexes().contains(active) ||
+                              (damage_.can_rebuild_producer_state() &&
+                               (damage_.stale_producer_state()->end > active || !log_.segments.cleaned_to()));
   if (affects_active && log_.segments.end() > active) TRY(begin_segment(log_, log_.segments.end(), now_ms_));
   return flush();
 }
@@ -114,7 +114,7 @@ Result<LogRepair::Patch> LogRepair::select(const DamagedRange& range, Offset fir
   };
   LeaderEpoch epoch = log_.epochs->epoch_for_offset(range.first - 1).value_or(kNoLeaderEpoch);
   // A history that was computed without the range may lack the last epoch.
-  const bool open_ended = damage_.doubt() && range.end == log_.segments.end();
+  const bool open_ended = damage_.stale_producer_state() && range.end == log_.segments.end();
   const auto highest = open_ended ? std::nullopt : log_.epochs->epoch_for_offset(range.end);
   BatchWalk walk(batches, CrcCheck::kTrust);
   for (Offset next = range.first; next < patch.end;) {
@@ -173,18 +173,19 @@ void LogRepair::amend_epochs(const Patch& patch) {
 
 // `exact`: the batches are those that were there before.
 void LogRepair::mark_stale(const DamagedRange& range, const Patch& patch, bool exact) {
-  const bool doubted = damage_.doubt() && damage_.doubt()->covers(range.segment);
+  const bool was_stale =
+      damage_.stale_producer_state() && damage_.stale_producer_state()->covers(range.segment);
   damage_.set_bad_indexes(range.segment, true);  // its timestamps may have been read from the damaged bytes
-  if (exact && !doubted) return;
+  if (exact && !was_stale) return;
   const bool may_differ = !patch.fetched || log_.options.cleanup_compact || log_.segments.cleaned_to();
-  if (patch.transactional && (doubted || may_differ))
-    damage_.add_doubt({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),
-                       patch.fetched ? patch.first : kBeyondAnyOffset});
+  if (patch.transactional && (was_stale || may_differ))
+    damage_.add_stale_producer_state({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),
+                                      patch.fetched ? patch.first : kBeyondAnyOffset});
   // Without ever compacting, this log may have copied compacted batches, and now get aborted ones back.
   if (!exact && patch.fetched && !log_.segments.cleaned_to() && patch.first == range.first &&
       patch.end == range.end)
-    damage_.add_doubt({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),
-                       patch.transactional ? patch.first : kBeyondAnyOffset});
+    damage_.add_stale_producer_state({range.segment, log_.segments.end_of(log_.segments.floor(range.segment)),
+                                      patch.transactional ? patch.first : kBeyondAnyOffset});
   // The other replica may have compacted less. Its old values must go before this log's tombstones do.
   if (!exact && patch.fetched && log_.segments.cleaned_to() && patch.first < *log_.segments.cleaned_to()) {
     log_.segments.set_cleaned_to(std::max(patch.first, log_.segments.log_start()));
@@ -227,7 +228,7 @@ void LogRepair::unlist_aborts(size_t index, const Patch& patch) {
   auto entries = read_txn_index(log_.files.disk(), LogExaminer::view(log_, index));
   const bool is_intact = entries && AbortedBounds::of(*entries).sum() == segment.aborted.sum();
   if (!is_intact || (std::erase_if(*entries, is_gone) > 0 && !write_transactions(segment, *entries)))
-    damage_.add_doubt({segment.base, log_.segments.end_of(index), Offset(0)});
+    damage_.add_stale_producer_state({segment.base, log_.segments.end_of(index), Offset(0)});
 }
 
 io::IoStatus LogRepair::write_transactions(Segment& segment, const std::vector<TxnEntry>& entries) {
@@ -323,11 +324,11 @@ io::IoStatus LogRepair::find_markers(const DamagedRange& range,
   TRY_ASSIGN(evidence.aborted, read_txn_index(log_.files.disk(), LogExaminer::view(log_, index)));
   if (AbortedBounds::of(evidence.aborted).sum() != log_.segments[index].aborted.sum()) {
     evidence.aborted.clear();
-    damage_.add_doubt({range.segment, log_.segments.end_of(index), Offset(0)});
+    damage_.add_stale_producer_state({range.segment, log_.segments.end_of(index), Offset(0)});
   }
   TRY(reload_producers(log_, log_.segments.end_of(index), now_ms_));
-  const auto& doubt = damage_.doubt();
-  if (!doubt || !doubt->covers(range.segment) || doubt->transactions == kBeyondAnyOffset)
+  const auto& stale = damage_.stale_producer_state();
+  if (!stale || !stale->covers(range.segment) || stale->transactions == kBeyondAnyOffset)
     evidence.at_segment_end = &log_.producers.state();
   std::array<uint8_t, kMarkerBatchBytes> bytes{};
   TRY_ASSIGN(const auto file, open_if_present(log_.files.disk(), path(range.segment, kLogSuffix)));
@@ -355,7 +356,8 @@ std::string LogRepair::marker_batch(Offset offset, const LostMarkers::Marker& ma
 // Below the log start offset, a marker decides only deleted records. Without it, its transaction would stay open.
 Status LogRepair::remove_range(const DamagedRange& range) {
   std::string batches;
-  if (range.first < range.end && damage_.doubt() && damage_.doubt()->transactions < range.end) {
+  if (range.first < range.end && damage_.stale_producer_state() &&
+      damage_.stale_producer_state()->transactions < range.end) {
     TRY_ASSIGN(const auto markers, lost_markers(range));
     if (next_range(range.first, range.end) != range) return {};  // the search has found more damage
     for (const auto& [offset, marker] : markers) batches += marker_batch(offset, marker);
@@ -385,7 +387,7 @@ Status LogRepair::skip(Offset first, Offset end) {
     for (const auto& [offset, marker] : markers) {
       batches += marker_batch(offset, marker);
       if (!marker.guessed) continue;
-      damage_.add_doubt({.from = part.segment});
+      damage_.add_stale_producer_state({.from = part.segment});
       log_.files.logger().warn(
           "log",
           fmt::format("{}: nothing shows how the transaction of producer {} ended; aborting it at offset {}",
@@ -448,7 +450,7 @@ io::IoStatus LogRepair::rebuild_transactions(size_t index) {
   TRY(LogExaminer(log_).walk(index, {.on_batch = [&](const ScannedBatch& batch) {
                                log_.producers.replay(batch, now_ms_, &aborted);
                              }}));
-  if (!damage_.can_resolve_doubt()) return {};
+  if (!damage_.can_rebuild_producer_state()) return {};
   std::vector<TxnEntry> entries;
   entries.reserve(aborted.size());
   for (const AbortedTransaction& txn : aborted) entries.push_back({txn});
@@ -461,9 +463,9 @@ io::IoStatus LogRepair::rebuild_transactions(size_t index) {
 io::IoStatus LogRepair::forget_deleted_transactions() {
   ProducerState& state = log_.producers.state();
   if (!state.first_undecided()) return {};
-  const ProducerState doubted = state;
+  const ProducerState stale = state;
   state.clear();
-  for (auto [id, entry] : doubted.entries()) {
+  for (auto [id, entry] : stale.entries()) {
     entry.transaction_start = Offset(-1);
     state.restore(id, entry, now_ms_);
   }
@@ -471,23 +473,23 @@ io::IoStatus LogRepair::forget_deleted_transactions() {
 }
 
 // Leaves the log's producer state as of the last segment that it has replayed.
-io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
-  size_t index = log_.segments.floor(doubt.from);
+io::IoStatus LogRepair::rebuild_state(const StaleProducerState& stale) {
+  size_t index = log_.segments.floor(stale.from);
   TRY(reload_producers(log_, log_.segments[index].base, now_ms_));
   if (const Offset first = log_.segments.front().base;
-      doubt.from < first && first <= log_.segments.log_start() && doubt.end == kBeyondAnyOffset)
+      stale.from < first && first <= log_.segments.log_start() && stale.end == kBeyondAnyOffset)
     TRY(forget_deleted_transactions());
   for (; index + 1 < log_.segments.count(); ++index) {
-    if (log_.segments[index].base >= doubt.end) {
+    if (log_.segments[index].base >= stale.end) {
       // An aborted transaction is listed in the segment of its marker. A log that has compacted takes no aborted records.
       if (log_.segments.cleaned_to() ||
-          log_.producers.state().first_undecided().value_or(doubt.end) >= doubt.end)
+          log_.producers.state().first_undecided().value_or(stale.end) >= stale.end)
         break;
-      damage_.add_doubt({doubt.from, log_.segments.end_of(index)});
+      damage_.add_stale_producer_state({stale.from, log_.segments.end_of(index)});
     }
     TRY(rebuild_transactions(index));
-    if (!damage_.can_resolve_doubt()) return {};
-    if (doubt.end != kBeyondAnyOffset) continue;
+    if (!damage_.can_rebuild_producer_state()) return {};
+    if (stale.end != kBeyondAnyOffset) continue;
     const Offset base = log_.segments[index].base, end = log_.segments.end_of(index);
     const std::vector<Offset>& snapshots = log_.producers.snapshots();
     for (const Offset inside :
@@ -496,7 +498,7 @@ io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
     TRY(log_.producers.write_snapshot(end, format_producer_snapshot(log_.producers.state())));
   }
   TRY(log_.files.disk().sync_dir(log_.files.directory()));
-  if (damage_.can_resolve_doubt()) damage_.clear_doubt();
+  if (damage_.can_rebuild_producer_state()) damage_.clear_stale_producer_state();
   return {};
 }
 
@@ -505,12 +507,12 @@ io::IoStatus LogRepair::drop_compacted_transactions() {
   if (!log_.producers.state().first_undecided() || !log_.segments.cleaned_to()) return {};
   ProducerState live = log_.producers.state();
   io::IoStatus reloaded = reload_producers(log_, log_.segments.end(), now_ms_);
-  if (reloaded && !damage_.doubt())
+  if (reloaded && !damage_.stale_producer_state())
     reloaded =
         log_.producers.write_snapshot(log_.segments.end(), format_producer_snapshot(log_.producers.state()));
   if (reloaded) return {};
   log_.producers.state() = std::move(live);
-  damage_.add_doubt({.from = log_.segments.active().base});  // for another try
+  damage_.add_stale_producer_state({.from = log_.segments.active().base});  // for another try
   return reloaded;
 }
 
@@ -551,13 +553,15 @@ Status LogRepair::finish() {
     else if (damage_.in_segment(base).empty())
       TRY(checked(rebuild_lookups(index)));
   }
-  if (damage_.can_resolve_doubt()) {
-    const StateDoubt doubt = *damage_.doubt();
+  if (damage_.can_rebuild_producer_state()) {
+    const StaleProducerState stale = *damage_.stale_producer_state();
     ProducerState live = log_.producers.state();
-    const io::IoStatus rebuilt = rebuild_state(doubt);
-    if (damage_.doubt() || doubt.end != kBeyondAnyOffset) log_.producers.state() = std::move(live);
+    const io::IoStatus rebuilt = rebuild_state(stale);
+    if (damage_.stale_producer_state() || stale.end != kBeyondAnyOffset)
+      log_.producers.state() = std::move(live);
     TRY(checked(rebuilt));
-    if (!damage_.doubt() && doubt.end == kBeyondAnyOffset) TRY(checked(drop_compacted_transactions()));
+    if (!damage_.stale_producer_state() && stale.end == kBeyondAnyOffset)
+      TRY(checked(drop_compacted_transactions()));
   }
   log_.check_invariants();
   return flush();

@@ -26,7 +26,7 @@ Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms);
 // See LogDamage::lacks_first_snapshot(). Does nothing unless the first segment still begins at `base`.
 Status restore_first_snapshot(Log& log, Offset base, std::string_view snapshot, WallMs now_ms);
 
-// Rebuilds wrong indexes and doubtful producer state, and removes stray bytes. See LogDamage::needs_local_repair().
+// Rebuilds wrong indexes and stale producer state, and removes stray bytes. See LogDamage::needs_local_repair().
 Status repair_locally(Log& log, WallMs now_ms);
 
 }  // namespace moldau

@@ -69,8 +69,8 @@ DeletionHold judge_compaction(const LogOptions& options, const CompactionFacts& 
 
 // What the remote tier has of a tiered log.
 struct Uploaded {
-  Offset end{0};                  // finished segments of this log's lineage cover the local offsets below it
-  Offset evict_below{0};          // covered segments that begin below it are deleted whatever their age
+  Offset end{0};          // finished segments of this log's epoch history cover the local offsets below it
+  Offset evict_below{0};  // covered segments that begin below it are deleted whatever their age
   Offset checked_end{INT64_MAX};  // the store has just shown the objects below it
   bool by_this_replica = false;   // it leads, so it also applies the limits of both tiers
 };

@@ -24,7 +24,7 @@ bool ClosedSegments::is_ready(const Log& log, size_t index) {
     return false;
   const LogDamage& damage = log.damage();
   return damage.in_segment(segment.base).empty() && !damage.bad_indexes().contains(segment.base) &&
-         !(damage.doubt() && damage.doubt()->covers(segment.base));
+         !(damage.stale_producer_state() && damage.stale_producer_state()->covers(segment.base));
 }
 
 std::vector<ClosedSegment> ClosedSegments::list(const Log& log, Offset from, size_t max_count) {

@@ -192,7 +192,7 @@ TEST_F(TieredLogTest, ARestartThatAShortageInterruptsCanBeRepeated) {
 
 TEST_F(TieredLogTest, AnInterruptedRestartIsDroppedIfTheLogHasMovedOn) {
   ASSERT_TRUE(close());
-  for (const Offset start : {Offset(100), kRestartOffset}) {  // the second has another lineage
+  for (const Offset start : {Offset(100), kRestartOffset}) {  // the second has another epoch history
     ASSERT_TRUE(disk->replace(file("restart-" + offset_file_name(start, ".producers")),
                               as_bytes(format_producer_snapshot(ProducerState()))));
     ASSERT_TRUE(disk->replace(file("restart-" + offset_file_name(start, ".epochs")),

@@ -99,7 +99,7 @@ io::IoStatus FlushWork::write_indexes() {
   return {};
 }
 
-// The manifest comes before the snapshots, which its damage may put in doubt.
+// The manifest comes before the snapshots, which its damage may mark as stale.
 io::IoStatus FlushWork::write_small_files() {
   TRY(manifest_.write(
       [&](LogManifest& manifest) {

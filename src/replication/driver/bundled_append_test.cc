@@ -109,11 +109,11 @@ TEST(BundledAppend, EachDoubtAboutProducersHoldsTheirBatchesForAWhile) {
   damage.set_listener([] {});  // no repair
   for (int32_t next = 0; next < 6; next += 3) {
     damage.set_lacks_first_snapshot(true);
-    damage.add_doubt({});
+    damage.add_stale_producer_state({});
     EXPECT_EQ(send_together(b, {{.sequence = next}}), Offsets{refused(ErrorCode::kNotEnoughReplicas)});
     b.world().run_for(std::chrono::seconds(11));
     EXPECT_EQ(send_together(b, {{.sequence = next}}), Offsets{next + 1});
-    damage.clear_doubt();
+    damage.clear_stale_producer_state();
     EXPECT_EQ(send_together(b, {{.sequence = next + 1}, {.sequence = next + 2}}),
               (Offsets{next + 2, next + 3}));
   }

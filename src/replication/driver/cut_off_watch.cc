@@ -36,11 +36,11 @@ void CutOffWatch::on_heartbeat(const protocol::BrokerHeartbeatResponse& response
       replaced_leaderships(p_.images.current(p_.lane), p_.self, response));
   if (std::exchange(replaced_, replaced->size()) < replaced->size()) p_.on_replaced();
   renew_leases();
-  const bool doubts = p_.lane.clock().now() < doubted_until_;
-  if (!std::exchange(has_rule_, doubts || replaced_ > 0) && !has_rule_) return;
-  apply([replaced, doubts](Partition& partition) {
+  const bool distrusts = p_.lane.clock().now() < distrusts_until_;
+  if (!std::exchange(has_rule_, distrusts || replaced_ > 0) && !has_rule_) return;
+  apply([replaced, distrusts](Partition& partition) {
     return (partition.leads() && replaced->contains(partition.identity().id)) ||
-           (doubts && partition.role().is_cut_off() && partition.role().is_deserted());
+           (distrusts && partition.role().is_cut_off() && partition.role().is_deserted());
   });
   conclude();
 }
@@ -55,7 +55,7 @@ void CutOffWatch::review_without_controller() {
   const Instant now = p_.lane.clock().now();
   has_rule_ = true;
   replaced_ = 0;
-  doubted_until_ = now + 2 * degraded_deadline();
+  distrusts_until_ = now + 2 * degraded_deadline();
   apply([silent = p_.leaders.overdue(now)](Partition& partition) {
     return partition.role().is_deserted() || silent.contains(partition.role().known_leader().id);
   });

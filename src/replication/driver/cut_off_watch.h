@@ -54,7 +54,7 @@ class CutOffWatch {
 
   Parts p_;
   std::vector<WatchedLane> lanes_;
-  Instant doubted_until_ = Instant::min();  // the controller may respond before its metadata arrives
+  Instant distrusts_until_ = Instant::min();  // the controller may respond before its metadata arrives
   HeartbeatLease lease_{p_.heartbeat_interval, p_.session_timeout};
   size_t replaced_ = 0;
   bool has_rule_ = false;  // some lane may have a replica that is cut off

@@ -5,7 +5,7 @@
 //
 // Invariants
 //   armed means complete  the memory has a broker epoch only while every log of the broker has a slot
-//   doubt is final        after spoil(), this process never arms the memory
+//   spoiled is final      after spoil(), this process never arms the memory
 // Owner: the control lane. The functions marked as blocking run in a pool.
 #pragma once
 #include <map>

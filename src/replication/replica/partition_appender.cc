@@ -90,7 +90,7 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
   ProduceRules rules = rules_for(appends.front().call);
   WallMs first_timestamp = -1;
   for (const BundledAppend& append : appends) {
-    if (refuse_append(append.call) || log().damage().doubt()) return false;
+    if (refuse_append(append.call) || log().damage().stale_producer_state()) return false;
     rules.request_version = append.call.produce_version;
     const auto verdict = host_.validator.validate_if_cheap(append.call.batches, rules);
     if (!verdict || !*verdict) return false;
@@ -105,7 +105,7 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
     stamp_timestamps(batch, valid.timestamp_type, valid.max_timestamp);
     size += valid.size;
   }
-  doubted_in_ = kNoLeaderEpoch;
+  stale_in_ = kNoLeaderEpoch;
   const auto appended =
       log().append_as_leader(MutableBytes(joined).first(size), {.origin = AppendOrigin::kClient,
                                                                 .leader_epoch = role_.leader()->epoch(),
@@ -245,14 +245,14 @@ void PartitionAppender::finish_queued(Written written) {
 // ends that within a second. The wait is bounded, because all copies may be damaged.
 bool PartitionAppender::awaits_producer_state() {
   const LogDamage& damage = log().damage();
-  if (!damage.doubt() || damage.doubt()->end != kBeyondAnyOffset) {
-    doubted_in_ = kNoLeaderEpoch;
+  if (!damage.stale_producer_state() || damage.stale_producer_state()->end != kBeyondAnyOffset) {
+    stale_in_ = kNoLeaderEpoch;
     return false;
   }
   if (!role_.leader()->has_followers() && !damage.lacks_first_snapshot()) return false;
   const Instant now = host_.lane.clock().now();
-  if (std::exchange(doubted_in_, role_.epoch()) != role_.epoch()) doubted_since_ = now;
-  return now - doubted_since_ < kMaxWaitForProducerState;
+  if (std::exchange(stale_in_, role_.epoch()) != role_.epoch()) stale_since_ = now;
+  return now - stale_since_ < kMaxWaitForProducerState;
 }
 
 // Empty: the pool is opening files, and nothing was written.

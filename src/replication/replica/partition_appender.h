@@ -97,8 +97,8 @@ class PartitionAppender {
   ProducerRefusals refusals_;
   ProducerRefusals retriable_refusals_;  // also those from before this leader epoch
   MissingMarkers missing_markers_;
-  LeaderEpoch doubted_in_ = kNoLeaderEpoch;
-  Instant doubted_since_;
+  LeaderEpoch stale_in_ = kNoLeaderEpoch;
+  Instant stale_since_;
 };
 
 }  // namespace moldau

@@ -46,7 +46,7 @@ std::optional<std::string_view> PartitionMirror::obstacle() {
     return "";
   if (!leader->has_min_isr()) return "too few replicas are in sync";
   if (!owner_.claim_space(io::SpaceUse::kNewData)) return "the leader's disk is full";
-  if (log().damage().doubt()) return "the log is damaged, so its transactions are unknown";
+  if (log().damage().stale_producer_state()) return "the log is damaged, so its transactions are unknown";
   if (role_.high_watermark() < log().log_end() && owner_.uncommitted().at_most() > kMostUncommittedCopied)
     return "";
   return std::nullopt;
@@ -120,7 +120,7 @@ void PartitionMirror::advance_log_start(Offset start) {
 
 // The first seal marks the stop offset. If transactions are open, their markers and a second seal follow.
 void PartitionMirror::write_seal() {
-  if (checkpoint_.holds_appends() || log().damage().doubt() || log().pending_open()) return;
+  if (checkpoint_.holds_appends() || log().damage().stale_producer_state() || log().pending_open()) return;
   const WallMs now_ms = owner_.host().stamp_ms();
   std::map<ProducerId, ProducerEntry> open;
   for (const auto& [producer, entry] : log().producers().entries())

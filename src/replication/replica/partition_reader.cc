@@ -12,7 +12,8 @@ namespace {
 
 // Nobody may truncate then: the repair may need a follower's batches, and a consumer would read records twice.
 bool may_hide_epoch(const Log& log, LeaderEpoch asked, const EpochEndOffset& found) {
-  return found.epoch < asked && log.damage().doubt() && log.damage().contains(found.end_offset - 1);
+  return found.epoch < asked && log.damage().stale_producer_state() &&
+         log.damage().contains(found.end_offset - 1);
 }
 
 }  // namespace
@@ -65,7 +66,8 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
     outcome.preferred_replica = role_.leader()->preferred_replica(request.rack, part.offset);
     if (outcome.preferred_replica) return read;
   }
-  if (request.replica && role_.leader() && !role_.accepts_records())  // no progress counts in a doubted epoch
+  if (request.replica && role_.leader() &&
+      !role_.accepts_records())  // no progress counts while the leader is accused
     return {.outcome = {.error = ErrorCode::kNotLeaderOrFollower}};
   if (!request.replica && part.offset > log().log_end() && is_unsealed_copy(owner_))
     return {.outcome = {.error = ErrorCode::kOffsetNotAvailable}};
@@ -106,10 +108,10 @@ PartitionReader::Read PartitionReader::read_for_repair(const ports::FetchRequest
                         .readable_end = log().log_end()}};
   // Damage may hide which transactions were aborted. The batches are still of use, perhaps to repair that very damage.
   ports::FetchRequest wanted{.read_committed = request.read_committed};
-  if (const auto& doubt = log().damage().doubt();
-      doubt && part.offset >= doubt->transactions && part.offset < doubt->end) {
+  if (const auto& stale = log().damage().stale_producer_state();
+      stale && part.offset >= stale->transactions && part.offset < stale->end) {
     wanted.read_committed = false;
-    read.outcome.last_stable_offset = std::min(read.outcome.last_stable_offset, doubt->transactions);
+    read.outcome.last_stable_offset = std::min(read.outcome.last_stable_offset, stale->transactions);
   }
   if (log().damage().contains(part.offset))
     read.outcome = {.error = ErrorCode::kCorruptMessage,

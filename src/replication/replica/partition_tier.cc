@@ -19,13 +19,13 @@ std::unexpected<Error> segment_outdated() {
 
 // The latest epoch, up to the log's first one, in which the remote tier has `offset`. nullopt: the metadata is not loaded.
 std::optional<LeaderEpoch> remote_epoch_at(const PartitionLog& owner, Offset offset, LeaderEpoch latest) {
-  ports::EpochStarts lineage{{offset, latest}};
-  for (; lineage[0].epoch != kNoLeaderEpoch; --lineage[0].epoch.value) {
-    const auto end = owner.host().remote_logs->covered_end(owner.identity().id, lineage, offset);
+  ports::EpochStarts epoch_history{{offset, latest}};
+  for (; epoch_history[0].epoch != kNoLeaderEpoch; --epoch_history[0].epoch.value) {
+    const auto end = owner.host().remote_logs->covered_end(owner.identity().id, epoch_history, offset);
     if (!end) return std::nullopt;
     if (*end > offset) break;
   }
-  return lineage[0].epoch;
+  return epoch_history[0].epoch;
 }
 
 }  // namespace
@@ -104,17 +104,16 @@ void PartitionTier::check(const ClosedSegment& segment, const std::shared_ptr<Se
   if (work->done()) {
     if (!assign_leading_epochs(owner_, LeadingEpochs::kAll))
       return done(fail(ErrorCode::kReplicaNotAvailable, "the first leader epoch is not known yet"));
-    return owner_.call(
-        [files = ClosedSegments::prepare_export(log(), segment), now_ms]() mutable {
-          return files.run(now_ms);
-        },
-        [this, done = std::move(done)](Result<ExportedSegment> exported) mutable {
-          if (!exported && exported.error().code == ErrorCode::kCorruptMessage) {
-            log().damage().add_doubt({log().segments().front().base, kBeyondAnyOffset, Offset(0)});
-            log().damage().set_lacks_first_snapshot(true);
-          }
-          done(std::move(exported));
-        });
+    return owner_.call([files = ClosedSegments::prepare_export(log(), segment),
+                        now_ms]() mutable { return files.run(now_ms); },
+                       [this, done = std::move(done)](Result<ExportedSegment> exported) mutable {
+                         if (!exported && exported.error().code == ErrorCode::kCorruptMessage) {
+                           log().damage().add_stale_producer_state(
+                               {log().segments().front().base, kBeyondAnyOffset, Offset(0)});
+                           log().damage().set_lacks_first_snapshot(true);
+                         }
+                         done(std::move(exported));
+                       });
   }
   owner_.run(
       [work] { work->run(kUploadCheckSliceBytes); },

@@ -89,7 +89,7 @@ void RemoteContinuation::abort_decided(LeaderEpoch epoch, OffsetAndEpoch last) {
   if (is_unsealed_copy(owner_)) return finish(epoch, true);  // the source still has the marker
   const Log& log = owner_.log();
   if (log.log_end() <= last.offset || log.leader_epochs().epoch_for_offset(last.offset) != last.epoch ||
-      log.damage().doubt())
+      log.damage().stale_producer_state())
     return finish(epoch, true);
   std::map<ProducerId, ProducerEntry> decided;
   for (const auto& [producer, entry] : log.producers().entries())
@@ -117,7 +117,7 @@ bool RemoteContinuation::abort_remaining(PartitionAppender& appender) {
   const Log& log = owner_.log();
   const Offset stable = std::max(log.last_stable_offset(role_.high_watermark()), log.log_start());
   if (owner_.uploaded_end(stable) <= stable || is_unsealed_copy(owner_)) return true;
-  if (log.damage().doubt()) return false;
+  if (log.damage().stale_producer_state()) return false;
   std::map<ProducerId, ProducerEntry> decided;
   for (const auto& [producer, entry] : log.producers().entries())
     if (has_lost_marker(owner_, entry)) decided.emplace(producer, entry);

@@ -35,7 +35,7 @@ void RemoteReplay::start() {
   find_snapshot(1);
 }
 
-// Looks further and further back for a segment that ends in this lineage.
+// Looks further and further back for a segment that ends in this epoch history.
 void RemoteReplay::find_snapshot(int64_t distance) {
   if (distance > end_ - next_) {
     if (next_ == range_.log_start) return read();

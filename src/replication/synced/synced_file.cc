@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kMaxSyncedIncarnations = 16;
 
-std::unexpected<io::IoError> synced_file_doubt(std::string why) {
+std::unexpected<io::IoError> synced_file_refusal(std::string why) {
   return std::unexpected(io::IoError{io::IoError::Kind::kFailed, std::move(why)});
 }
 
@@ -50,10 +50,10 @@ io::IoResult<SyncedFile> load_trusted_synced_file(const CrashWitness::Directorie
                                                   const CrashWitness& witness) {
   TRY_ASSIGN(SyncedFile content, load_synced_file(directories.front()->files(), roots));
   if (std::ranges::any_of(directories, [](const auto& each) { return each->journal_damaged(); }))
-    return synced_file_doubt("a journal is damaged");
+    return synced_file_refusal("a journal is damaged");
   // The witness lets this process inherit a page cache, which may hold records that an older release has not synced.
   if (witness.follows_process_crash() && witness.claimed_epoch() != content.epoch)
-    return synced_file_doubt("a log is incomplete, or the last process did not write this file");
+    return synced_file_refusal("a log is incomplete, or the last process did not write this file");
   return content;
 }
 
@@ -71,7 +71,7 @@ io::IoResult<SyncedFile> load_synced_file(io::FileSystem& files, const std::vect
   TRY_ASSIGN(const std::string text, NodeState(files, roots.front()).read(NodeState::Section::kSyncedTopics));
   SyncedFile content = parse_synced_file(text);
   if (synced_file_text(files, roots, content).value_or("unknown") != text)
-    return synced_file_doubt("it is damaged, or a log directory was copied, replaced, added or removed");
+    return synced_file_refusal("it is damaged, or a log directory was copied, replaced, added or removed");
   return content;
 }
 

@@ -31,7 +31,7 @@ struct SyncedClaim {
   std::vector<protocol::BrokerRegistrationRequest::SyncedTopic> replicas;  // those that have a log
 };
 
-// Adds `incarnation` to the file, so that the claim survives a crash during this start. A file in doubt is removed.
+// Adds `incarnation` to the file, so that the claim survives a crash during this start. A file that cannot be trusted is removed.
 SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, const CrashWitness& witness,
                                   const Uuid& incarnation, io::Logger& logger);
 

@@ -103,7 +103,7 @@ int64_t HistoryReader::check_batches(const protocol::FetchResponse::PartitionDat
     const ShadowBatch batch = shadow_of(next.header());
     const ShadowBatch* expected = ledger().committed_at(std::exchange(offset, batch.last + 1));
     if (!expected && ledger().has_lost_records())
-      continue;  // an election has brought back a discarded lineage
+      continue;  // an election has brought back a discarded epoch history
     if (!expected || expected->base != batch.base || expected->epoch != batch.epoch ||
         expected->crc != batch.crc)
       violate("remote read", fmt::format("the batch at {} of epoch {} is not the next committed one",

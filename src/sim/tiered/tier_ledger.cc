@@ -169,7 +169,7 @@ void TierLedger::check_coverage(const TopicPartition& id, BrokerId broker) {
   const PartitionLedger& ledger = invariants_.partitions().at(id);
   const auto sight = ledger.replicas().find(broker);
   if (sight == ledger.replicas().end() || broker == invariants_.victim()) return;
-  // After a loss, any other replica may still have a discarded lineage.
+  // After a loss, any other replica may still have a discarded epoch history.
   if (ledger.has_lost_records() && sight->second.epoch < ledger.lossy_epoch()) return;
   const ReplicaShadow& shadow = sight->second.shadow;
   int64_t covered = highest_start(id);

@@ -1,6 +1,6 @@
 // TierLedger: compares the bucket and __remote_log_metadata with the replicas and the committed records.
 //
-//   tier gap         finished, complete segments of its own lineage have all records that a replica lacks locally
+//   tier gap         finished, complete segments of its own epoch history have all records that a replica lacks locally
 //   early expiry     only DeleteRecords and retention raise the log start offset
 //   rebuilt state    a replica has the leader epochs and the producers of the records that it lacks locally
 //   orphan object    see is_needed()

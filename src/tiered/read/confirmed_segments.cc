@@ -50,11 +50,11 @@ void ConfirmedSegments::put(const TopicPartition& partition, RemoteSegment segme
   tables_[partition] = std::move(changed);
 }
 
-void ConfirmedSegments::track(const NamedPartition& partition, std::vector<EpochEntry> lineage,
+void ConfirmedSegments::track(const NamedPartition& partition, std::vector<EpochEntry> epoch_history,
                               Offset local_start) {
   Replica& replica = replicas_[partition.id];
   replica.topic = partition.topic;
-  replica.lineage = std::move(lineage);
+  replica.epoch_history = std::move(epoch_history);
   replica.next = local_start;
   table(partition.id).for_each_finished(Offset(0), [&](const RemoteSegment& segment) {
     if (segment.end_offset >= local_start) return false;
@@ -123,8 +123,8 @@ void ConfirmedSegments::start_lookups() {
 void ConfirmedSegments::look_up(const TopicPartition& partition, Replica& replica) {
   const SegmentTable confirmed = table(partition);
   const SegmentTable listed = catalog_->table(partition).value_or(SegmentTable());
-  replica.next = confirmed.covered_until(replica.lineage, replica.next);
-  auto candidates = segments_at(listed, replica.lineage, replica.next);
+  replica.next = confirmed.covered_until(replica.epoch_history, replica.next);
+  auto candidates = segments_at(listed, replica.epoch_history, replica.next);
   const auto hold = holds_.find(partition);
   std::erase_if(candidates, [&](const RemoteSegment* each) {
     if (hold != holds_.end() && hold->second.covers(*each)) return true;
@@ -201,7 +201,7 @@ void ConfirmedSegments::advance(Rechecks::iterator recheck) {
   const SegmentTable confirmed = table(left.partition);
   const auto replica = replicas_.find(left.partition);
   const RemoteSegment* next =
-      replica == replicas_.end() ? nullptr : confirmed.find(replica->second.lineage, left.start);
+      replica == replicas_.end() ? nullptr : confirmed.find(replica->second.epoch_history, left.start);
   if (!next || left.start >= left.end || recheck->segments_left-- == 0) {
     recheck->done(std::min(left.start, left.end));
     running_rechecks_.erase(recheck);
@@ -209,7 +209,7 @@ void ConfirmedSegments::advance(Rechecks::iterator recheck) {
   }
   const auto done =
       [this, recheck, segment = *next,
-       end = next->agrees_until(replica->second.lineage, left.start)](const ports::StoreStatus& found) {
+       end = next->agrees_until(replica->second.epoch_history, left.start)](const ports::StoreStatus& found) {
         if (found) recheck->left.start = end;
         found ? advance(recheck) : on_recheck_failed(recheck, segment, found.error());
         start_rechecks();

@@ -28,7 +28,7 @@ class ConfirmedSegments {
   // May be called on any lane.
   SegmentTable table(const TopicPartition& partition) const;
   // Looks up this log's segments, also those that are uploaded later.
-  void track(const NamedPartition& partition, std::vector<EpochEntry> lineage, Offset local_start);
+  void track(const NamedPartition& partition, std::vector<EpochEntry> epoch_history, Offset local_start);
   // A segment that fails is no longer confirmed, unless the store is down. `done` may run at once.
   void recheck(const ports::RemoteLogs::Recheck& request, ports::RemoteLogs::RecheckDone done);
   void keep_partitions(const std::function<bool(const TopicPartition&)>& is_hosted);
@@ -41,7 +41,7 @@ class ConfirmedSegments {
  private:
   struct Replica {
     std::string topic;
-    std::vector<EpochEntry> lineage;
+    std::vector<EpochEntry> epoch_history;
     Offset next;        // the local offsets below it are confirmed
     bool busy = false;  // queued, in a lookup, or waiting for a retry
     size_t failures = 0;

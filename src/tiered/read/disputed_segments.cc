@@ -7,14 +7,15 @@
 
 namespace moldau::tiered {
 
-void DisputedSegments::examine(const NamedPartition& partition, Lineage lineage, Offset from) {
+void DisputedSegments::examine(const NamedPartition& partition, EpochHistory epoch_history, Offset from) {
   const SegmentTable table = catalog_.table(partition.id).value_or(SegmentTable());
-  const Offset hole = table.covered_until(lineage, from);
-  const std::optional<Offset> resumes = table.first_covered(lineage, hole);
-  const RemoteSegment* next = resumes ? table.find(lineage, *resumes) : nullptr;
-  if (!next || !epoch_in_lineage(lineage, hole)) return;
-  const Lineage later(std::prev(std::ranges::upper_bound(lineage, *resumes, {}, &EpochEntry::start)),
-                      lineage.end());
+  const Offset hole = table.covered_until(epoch_history, from);
+  const std::optional<Offset> resumes = table.first_covered(epoch_history, hole);
+  const RemoteSegment* next = resumes ? table.find(epoch_history, *resumes) : nullptr;
+  if (!next || !epoch_in_history(epoch_history, hole)) return;
+  const EpochHistory later(
+      std::prev(std::ranges::upper_bound(epoch_history, *resumes, {}, &EpochEntry::start)),
+      epoch_history.end());
   const auto common =
       std::ranges::find_first_of(next->epochs, later, {}, &EpochEntry::epoch, &EpochEntry::epoch);
   if (common == next->epochs.end() || !examined_.insert(next->id).second) return;
@@ -24,13 +25,13 @@ void DisputedSegments::examine(const NamedPartition& partition, Lineage lineage,
     const auto state = got ? read_restart_state(witness->segment, got->manifest, as_bytes(got->object))
                            : std::unexpected(got.error());
     if (!state || !catalog_.table(witness->partition.id) ||
-        settle(*witness, lineage_of(state->epochs), hole, epoch))
+        settle(*witness, epoch_history_of(state->epochs), hole, epoch))
       forget(witness->segment.id);
     release();
   });
 }
 
-bool DisputedSegments::settle(const NamedSegment& witness, Lineage uploaders, Offset from,
+bool DisputedSegments::settle(const NamedSegment& witness, EpochHistory uploaders, Offset from,
                               LeaderEpoch common) {
   const SegmentTable table = *catalog_.table(witness.partition.id);
   bool confirmed = false;

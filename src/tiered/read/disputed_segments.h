@@ -15,13 +15,13 @@ class DisputedSegments {
  public:
   DisputedSegments(Catalog& catalog, SegmentObjects& objects) : catalog_(catalog), objects_(objects) {}
 
-  // Examines the first offset from `from` on that no segment has in this lineage. The result is a change of the catalog.
-  void examine(const NamedPartition& partition, Lineage lineage, Offset from);
+  // Examines the first offset from `from` on that no segment has in this epoch history. The result is a change of the catalog.
+  void examine(const NamedPartition& partition, EpochHistory epoch_history, Offset from);
   void forget(const Uuid& segment) { examined_.erase(segment); }
 
  private:
   // False if the witness's epochs confirm no segment.
-  bool settle(const NamedSegment& witness, Lineage uploaders, Offset from, LeaderEpoch common);
+  bool settle(const NamedSegment& witness, EpochHistory uploaders, Offset from, LeaderEpoch common);
 
   Catalog& catalog_;
   SegmentObjects& objects_;

@@ -223,7 +223,7 @@ std::optional<Offset> RemoteReader::covered_end(const TopicPartition& partition,
   if (is_planted(PlantedBug::kDeletesBeforeUpload))
     table->for_each_unfinished(
         [&](const RemoteSegment& segment) { from = std::max(from, segment.next_offset()); });
-  return table->covered_until(lineage_of(epochs), from);
+  return table->covered_until(epoch_history_of(epochs), from);
 }
 
 std::optional<bool> RemoteReader::has_segments(const TopicPartition& partition, Offset from) const {
@@ -240,15 +240,15 @@ std::optional<bool> RemoteReader::has_segments(const TopicPartition& partition, 
 Offset RemoteReader::confirmed_end(const TopicPartition& partition, const ports::EpochStarts& epochs,
                                    Offset local_start) {
   if (is_planted(PlantedBug::kDeletesBeforeUpload)) return Offset(INT64_MAX);
-  const std::vector<EpochEntry> lineage = lineage_of(epochs);
-  lane_.post(lifetime_.guard([this, partition, lineage, local_start] {
+  const std::vector<EpochEntry> epoch_history = epoch_history_of(epochs);
+  lane_.post(lifetime_.guard([this, partition, epoch_history, local_start] {
     const std::string* topic = topic_names_(partition.topic_id);
     if (!topic || !is_running()) return;
-    confirmed_.track({*topic, partition}, lineage, local_start);
-    started_->disputes.examine({*topic, partition}, lineage, local_start);
+    confirmed_.track({*topic, partition}, epoch_history, local_start);
+    started_->disputes.examine({*topic, partition}, epoch_history, local_start);
   }));
-  return std::min(confirmed_.table(partition).covered_until(lineage, local_start),
-                  published(partition).value_or(SegmentTable()).stored_until(lineage, local_start));
+  return std::min(confirmed_.table(partition).covered_until(epoch_history, local_start),
+                  published(partition).value_or(SegmentTable()).stored_until(epoch_history, local_start));
 }
 
 void RemoteReader::recheck(io::Lane& from, Recheck request, RecheckDone done) {
@@ -447,9 +447,9 @@ bool RemoteReader::has_restart_state(const TopicPartition& partition, LeaderEpoc
                                      Offset offset) const {
   if (is_planted(PlantedBug::kDeletesBeforeUpload)) return true;
   const SegmentTable table = published(partition).value_or(SegmentTable());
-  const std::vector<EpochEntry> lineage{{epoch, offset}};
+  const std::vector<EpochEntry> epoch_history{{epoch, offset}};
   // Only this broker may know a segment's later epochs.
-  return std::ranges::any_of(segments_at(table, lineage, offset), [&](const RemoteSegment* segment) {
+  return std::ranges::any_of(segments_at(table, epoch_history, offset), [&](const RemoteSegment* segment) {
     return segment->epoch_at(segment->end_offset) >= epoch;
   });
 }
@@ -477,8 +477,8 @@ void RemoteReader::restart_state(io::Lane& from, const TopicPartition& partition
     }
     ++report_.counters(*topic).restart_requests;
     Restarting restart{*topic, {}, std::move(done)};
-    const std::vector<EpochEntry> lineage{{epoch, offset}};
-    for (const RemoteSegment* segment : segments_at(*table, lineage, offset))
+    const std::vector<EpochEntry> epoch_history{{epoch, offset}};
+    for (const RemoteSegment* segment : segments_at(*table, epoch_history, offset))
       restart.candidates.push_back(
           std::make_shared<NamedSegment>(NamedSegment{{*topic, partition}, *segment}));
     advance_restart(std::move(restart), {ErrorCode::kReplicaNotAvailable,

@@ -1,7 +1,7 @@
 // RemoteReader: serves fetches, searches by time and the restarts of followers from the store (docs/internals/tiered-storage.md).
 //
 // Invariants
-//   OnlyVerifiedRecords  a reader gets only whole, verified batches of its replica's lineage
+//   OnlyVerifiedRecords  a reader gets only whole, verified batches of its replica's epoch history
 //   NoSkippedRecords     a read passes over offsets only if an intact segment has no records there, or if they are damaged and
 //                        in remote.skipped.offsets
 // Owner: the tier lane. The constructor and the calls of the port may run on any lane.

@@ -86,7 +86,7 @@ struct Upload {
   int64_t start = 0, end = 40;
   int64_t step = 2;  // a batch has two records
   size_t value_bytes = 10;
-  std::vector<EpochEntry> lineage{{LeaderEpoch(1), Offset(0)}};
+  std::vector<EpochEntry> epoch_history{{LeaderEpoch(1), Offset(0)}};
   std::vector<AbortedTransaction> aborted{};
   int64_t open_transaction = -1;
 };
@@ -124,12 +124,13 @@ class RemoteReaderTest : public ::testing::Test {
   }
 
   RemoteSegment upload(const Upload& how = {}) {
-    RemoteSegment segment{.id = {1, catalog_.segments.finished_count()},
-                          .start_offset = Offset(how.start),
-                          .end_offset = Offset(how.end - 1),
-                          .state = SegmentState::kCopyFinished,
-                          .txn_index_empty = how.aborted.empty(),
-                          .epochs = epochs_between(how.lineage, Offset(how.start), Offset(how.end - 1))};
+    RemoteSegment segment{
+        .id = {1, catalog_.segments.finished_count()},
+        .start_offset = Offset(how.start),
+        .end_offset = Offset(how.end - 1),
+        .state = SegmentState::kCopyFinished,
+        .txn_index_empty = how.aborted.empty(),
+        .epochs = epochs_between(how.epoch_history, Offset(how.start), Offset(how.end - 1))};
     std::string& log = object(segment);
     std::string offsets, times, aborted;
     for (int64_t at = how.start; at < how.end; at += how.step) {
@@ -155,7 +156,7 @@ class RemoteReaderTest : public ::testing::Test {
         ProducerId(1),
         {.epoch = ProducerEpoch(0), .last_seen_ms = 0, .transaction_start = Offset(how.open_transaction)}, 0);
     const std::string snapshot = format_producer_snapshot(producers),
-                      epochs = format_leader_epochs(how.lineage);
+                      epochs = format_leader_epochs(how.epoch_history);
     object(segment, ObjectKind::kIndexes) =
         offsets + times + snapshot + epochs + aborted + index_trailer(as_bytes(epochs), as_bytes(aborted));
     object(segment, ObjectKind::kManifest) =
@@ -359,9 +360,9 @@ TEST_F(RemoteReaderTest, ATransactionThatReachesALostSegmentCountsAsAborted) {
 }
 
 TEST_F(RemoteReaderTest, AFollowerRestartsAfterALostSegment) {
-  const std::vector<EpochEntry> lineage{{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(3), Offset(10)}};
-  upload({.lineage = lineage});
-  object(upload({.start = 40, .end = 80, .lineage = lineage}), ObjectKind::kManifest).clear();
+  const std::vector<EpochEntry> epoch_history{{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(3), Offset(10)}};
+  upload({.epoch_history = epoch_history});
+  object(upload({.start = 40, .end = 80, .epoch_history = epoch_history}), ObjectKind::kManifest).clear();
   for (const bool skipped : {false, true}) {
     skip(skipped ? "0:40-79" : "");
     std::optional<Result<ports::RestartState>> state;
@@ -403,9 +404,10 @@ TEST_F(RemoteReaderTest, AnOverlappingSegmentReplacesADamagedOne) {
   EXPECT_EQ(status().damaged.size(), 2U);
 }
 
-TEST_F(RemoteReaderTest, IgnoresADiscardedLineage) {
+TEST_F(RemoteReaderTest, IgnoresADiscardedEpochHistory) {
   const std::string old = object(upload({.aborted = {{ProducerId(1), Offset(0), Offset(30), Offset(31)}}}));
-  const std::string now = object(upload({.start = 10, .end = 60, .lineage = {{LeaderEpoch(2), Offset(10)}}}));
+  const std::string now =
+      object(upload({.start = 10, .end = 60, .epoch_history = {{LeaderEpoch(2), Offset(10)}}}));
   range_.epochs.push_back({Offset(10), LeaderEpoch(2)});
   read_committed_ = true;
   EXPECT_EQ(read_all(), old.substr(0, old.size() / 4) + now);
@@ -585,8 +587,8 @@ TEST_F(RemoteReaderTest, TheNextUploadTellsADisputedSegmentFromADiscardedOne) {
     store_.objects.clear();
     restart();
     upload({.end = 10});
-    upload(
-        {.start = 10, .lineage = {{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(2), Offset(uploaders_start)}}});
+    upload({.start = 10,
+            .epoch_history = {{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(2), Offset(uploaders_start)}}});
     const bool discarded = uploaders_start == 6;
     EXPECT_EQ(read(6).state, discarded ? State::kPending : State::kRead);
     EXPECT_EQ(confirmed_end(), Offset(discarded ? 0 : 40));

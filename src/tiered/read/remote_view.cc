@@ -13,21 +13,22 @@ constexpr int kMaxOverlappingSegments = 1024;  // to look at
 
 }  // namespace
 
-std::vector<EpochEntry> lineage_of(const ports::EpochStarts& epochs) {
-  std::vector<EpochEntry> lineage;
-  lineage.reserve(epochs.size());
-  for (const OffsetAndEpoch& start : epochs) lineage.push_back({start.epoch, start.offset});
-  return lineage;
+std::vector<EpochEntry> epoch_history_of(const ports::EpochStarts& epochs) {
+  std::vector<EpochEntry> epoch_history;
+  epoch_history.reserve(epochs.size());
+  for (const OffsetAndEpoch& start : epochs) epoch_history.push_back({start.epoch, start.offset});
+  return epoch_history;
 }
 
-std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, Lineage lineage, Offset offset) {
-  const RemoteSegment* preferred = table.find(lineage, offset);
+std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, EpochHistory epoch_history,
+                                              Offset offset) {
+  const RemoteSegment* preferred = table.find(epoch_history, offset);
   if (!preferred) return {};
   std::vector<const RemoteSegment*> found{preferred};
   int left = kMaxOverlappingSegments;
   table.for_each_finished(offset, [&](const RemoteSegment& other) {
     if (other.id != preferred->id && other.start_offset <= offset &&
-        other.agrees_until(lineage, offset) > offset)
+        other.agrees_until(epoch_history, offset) > offset)
       found.push_back(&other);
     return --left > 0;
   });
@@ -35,23 +36,23 @@ std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, Lineage
 }
 
 Offset RemoteView::end_in_range(const RemoteSegment& segment, Offset from) const {
-  const Offset end = std::min(segment.agrees_until(lineage_, from), end_);
+  const Offset end = std::min(segment.agrees_until(epoch_history_, from), end_);
   ASSERT(end > from, "SegmentHasOffset");
   return end;
 }
 
 RemoteView::Lookup<void> RemoteView::try_segments(
     Offset offset, const std::function<Lookup<void>(const RemoteSegment&)>& attempt) {
-  const RemoteSegment* preferred = table_.find(lineage_, offset);
+  const RemoteSegment* preferred = table_.find(epoch_history_, offset);
   if (!preferred) {  // the metadata or the replica's log start offset may lag
     met_hole_ = true;
-    disputes_.examine(partition_, lineage_, offset);
+    disputes_.examine(partition_, epoch_history_, offset);
     report_.note_hole(partition_, offset);
     return std::unexpected(OpenSegments::Miss{});
   }
   Lookup<void> result = attempt(*preferred);
   if (result || !result.error().damaged) return result;
-  for (const RemoteSegment* other : segments_at(table_, lineage_, offset)) {
+  for (const RemoteSegment* other : segments_at(table_, epoch_history_, offset)) {
     if (other != preferred) result = attempt(*other);
     if (result || !result.error().damaged) break;
   }
@@ -162,7 +163,7 @@ WallMs RemoteView::max_timestamp() const {
   table_.for_each_finished(start_, [&](const RemoteSegment& segment) {
     if (segment.end_offset >= end_) return false;
     if (segment.start_offset >= start_ &&
-        segment.agrees_until(lineage_, segment.start_offset) == segment.next_offset())
+        segment.agrees_until(epoch_history_, segment.start_offset) == segment.next_offset())
       largest = std::max(largest, segment.max_timestamp);
     return true;
   });
@@ -179,7 +180,7 @@ void RemoteView::forget_downloads() {
 void RemoteView::read_ahead(const Place& place, Offset read_end) {
   Offset next = place.below;
   segments_.read_ahead(place.key, read_end >= place.block->end, [&] {
-    const RemoteSegment* segment = next < end_ ? table_.find(lineage_, next) : nullptr;
+    const RemoteSegment* segment = next < end_ ? table_.find(epoch_history_, next) : nullptr;
     if (segment) next = end_in_range(*segment, next);
     return segment;
   });

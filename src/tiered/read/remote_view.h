@@ -7,7 +7,7 @@
 
 namespace moldau::tiered {
 
-std::vector<EpochEntry> lineage_of(const ports::EpochStarts& epochs);
+std::vector<EpochEntry> epoch_history_of(const ports::EpochStarts& epochs);
 
 class RemoteView {
  public:
@@ -21,7 +21,7 @@ class RemoteView {
         report_(report),
         partition_(std::move(partition)),
         table_(std::move(table)),
-        lineage_(lineage_of(range.epochs)),
+        epoch_history_(epoch_history_of(range.epochs)),
         start_(range.log_start),
         end_(range.local_start) {}
 
@@ -60,12 +60,13 @@ class RemoteView {
   ReadReport& report_;
   NamedPartition partition_;
   SegmentTable table_;
-  std::vector<EpochEntry> lineage_;
+  std::vector<EpochEntry> epoch_history_;
   Offset start_, end_, damage_end_;
   bool met_hole_ = false, stops_at_skipped_ = false;
 };
 
-// The segments that have `offset` in this lineage, the preferred one first.
-std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, Lineage lineage, Offset offset);
+// The segments that have `offset` in this epoch history, the preferred one first.
+std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, EpochHistory epoch_history,
+                                              Offset offset);
 
 }  // namespace moldau::tiered

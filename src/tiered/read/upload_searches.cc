@@ -31,9 +31,10 @@ std::optional<UploadedLog> uploaded_log_of(const SegmentTable& table) {
 // Whether the note's leader had deleted or discarded all records of the segment.
 bool is_ruled_out(const RemoteSegment& segment, const LeaderNote& note) {
   if (segment.end_offset < note.log_start) return true;
-  if (note.lineage.empty() || segment.epochs.back().epoch >= note.lineage.back().epoch) return false;
-  const Offset first = segment.first_comparable(note.lineage);
-  return segment.agrees_until(note.lineage, first) <= first;
+  if (note.epoch_history.empty() || segment.epochs.back().epoch >= note.epoch_history.back().epoch)
+    return false;
+  const Offset first = segment.first_comparable(note.epoch_history);
+  return segment.agrees_until(note.epoch_history, first) <= first;
 }
 
 }  // namespace

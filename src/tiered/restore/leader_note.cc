@@ -9,9 +9,9 @@
 
 namespace moldau::tiered {
 
-std::optional<Offset> fork_after(LeaderEpoch epoch, Lineage lineage) {
-  const auto fork = std::ranges::upper_bound(lineage, epoch, {}, &EpochEntry::epoch);
-  return fork == lineage.end() ? std::nullopt : std::optional(fork->start);
+std::optional<Offset> fork_after(LeaderEpoch epoch, EpochHistory epoch_history) {
+  const auto fork = std::ranges::upper_bound(epoch_history, epoch, {}, &EpochEntry::epoch);
+  return fork == epoch_history.end() ? std::nullopt : std::optional(fork->start);
 }
 
 std::string leader_note_root(std::string_view prefix) {
@@ -29,15 +29,15 @@ std::string leader_note_key(std::string_view prefix, const NamedPartition& parti
 std::string format_leader_note(const LeaderNote& note) {
   json::Object configs;
   for (const auto& [key, value] : note.configs) configs[key] = value;
-  json::Array lineage;
-  for (const EpochEntry& entry : note.lineage)
-    lineage.push_back(json::Object{{"epoch", entry.epoch.value}, {"start_offset", entry.start.value}});
+  json::Array epoch_history;
+  for (const EpochEntry& entry : note.epoch_history)
+    epoch_history.push_back(json::Object{{"epoch", entry.epoch.value}, {"start_offset", entry.start.value}});
   json::Object root{{"leader_epoch", note.epoch.value},
                     {"log_start_offset", note.log_start.value},
                     {"uploaded_end_offset", note.uploaded_end.value},
                     {"partition_count", note.partition_count},
                     {"replication_factor", note.replication_factor},
-                    {"leader_epochs", std::move(lineage)},
+                    {"leader_epochs", std::move(epoch_history)},
                     {"configs", std::move(configs)}};
   if (!note.cluster_id.empty()) root["cluster_id"] = note.cluster_id;
   return json::serialize(root);
@@ -63,12 +63,12 @@ Result<LeaderNote> parse_leader_note(std::string_view text) {
   }
   for (const json::Value& entry : json::elements(json::find(&root, "leader_epochs"))) {
     const EpochEntry last =
-        note.lineage.empty() ? EpochEntry{kNoLeaderEpoch, Offset(-1)} : note.lineage.back();
+        note.epoch_history.empty() ? EpochEntry{kNoLeaderEpoch, Offset(-1)} : note.epoch_history.back();
     const EpochEntry next{LeaderEpoch(json::as_integer<int32_t>(json::find(&entry, "epoch")).value_or(-1)),
                           Offset(json::as_integer<int64_t>(json::find(&entry, "start_offset")).value_or(-1))};
     if (next.epoch <= last.epoch || next.start <= last.start)
       return fail(ErrorCode::kCorruptMessage, "the leader epochs do not rise");
-    note.lineage.push_back(next);
+    note.epoch_history.push_back(next);
   }
   return note;
 }

@@ -17,7 +17,7 @@ struct LeaderNote {
   int32_t replication_factor = 1;
   std::map<std::string, std::string> configs;  // set on the topic itself
   std::vector<EpochEntry>
-      lineage{};             // the leader's; it shows which segments an unclean election has discarded
+      epoch_history{};       // the leader's; it shows which segments an unclean election has discarded
   Offset uploaded_end{0};    // the store had the log up to here; 0: unknown
   std::string cluster_id{};  // empty: unknown
 
@@ -25,7 +25,7 @@ struct LeaderNote {
 };
 
 // Where the epochs above this one begin.
-std::optional<Offset> fork_after(LeaderEpoch epoch, Lineage lineage);
+std::optional<Offset> fork_after(LeaderEpoch epoch, EpochHistory epoch_history);
 
 // These end with a slash.
 std::string leader_note_root(std::string_view prefix);

@@ -57,7 +57,7 @@ class RestorePlanner {
   struct Found {
     Offset log_start{0};
     bool noted = false;
-    std::vector<EpochEntry> noted_lineage;
+    std::vector<EpochEntry> noted_epoch_history;
     std::vector<Candidate> segments;
     std::vector<RemoteSegment> incomplete{};
     LeaderEpoch noted_epoch{0};
@@ -67,9 +67,9 @@ class RestorePlanner {
     // By an unclean election whose leader has uploaded nothing since.
     bool has_discarded_end(const RemoteSegment& segment) const {
       const Offset end = segment.end_offset;
-      return !noted_lineage.empty() && end >= noted_lineage.front().start &&
-             *segment.epoch_at(end) < noted_lineage.back().epoch &&
-             segment.agrees_until(noted_lineage, end) <= end;
+      return !noted_epoch_history.empty() && end >= noted_epoch_history.front().start &&
+             *segment.epoch_at(end) < noted_epoch_history.back().epoch &&
+             segment.agrees_until(noted_epoch_history, end) <= end;
     }
   };
   using Object = BucketReader::Listing::value_type;
@@ -101,7 +101,7 @@ class RestorePlanner {
   }
 
   // A leader removes its cluster's earlier notes. If one is there, with uploads that the later leader never had, two have led at once.
-  static void find_fork(Found& earlier, const std::string& key, Lineage later) {
+  static void find_fork(Found& earlier, const std::string& key, EpochHistory later) {
     if (const auto start = fork_after(earlier.noted_epoch, later); start && earlier.uploaded_end > *start)
       earlier.forks.push_back({key, earlier.noted_epoch, *start, earlier.uploaded_end});
   }
@@ -140,8 +140,8 @@ class RestorePlanner {
       if (index < 0 || *number.ptr != '/') return {};
       TRY_ASSIGN(LeaderNote note, parse_leader_note(text));
       Found& found = found_[PartitionId(index)];
-      find_fork(found, key, note.lineage);
-      found = {note.log_start, true, note.lineage, {}, {}, note.epoch, note.uploaded_end, found.forks};
+      find_fork(found, key, note.epoch_history);
+      found = {note.log_start, true, note.epoch_history, {}, {}, note.epoch, note.uploaded_end, found.forks};
       plan_.highest_epoch = std::max(plan_.highest_epoch, note.epoch);
       count = std::max(count, note.partition_count);
       newest = std::max(newest, object.second.modified_ms);
@@ -247,10 +247,10 @@ class RestorePlanner {
     }
     SegmentTable table;
     for (const Candidate& candidate : found.segments) table.put(candidate.segment);
-    const Lineage lineage = partition.epochs;
+    const EpochHistory epoch_history = partition.epochs;
     for (Offset next = found.log_start; next < partition.end;
-         next = table.covered_until(lineage, partition.start)) {
-      const auto first = table.first_covered(lineage, next);
+         next = table.covered_until(epoch_history, partition.start)) {
+      const auto first = table.first_covered(epoch_history, next);
       ASSERT(first.has_value(), "contiguous: the newest segment has the last offset");
       if (*first > next && (found.noted || next != found.log_start))
         partition.gaps.push_back({next, *first - int64_t{1}});
@@ -258,11 +258,11 @@ class RestorePlanner {
     }
     table.for_each_finished(partition.start, [&](const RemoteSegment& segment) {
       const Offset from = std::max(segment.start_offset, partition.start);
-      if (from < partition.end && segment.agrees_until(lineage, from) > from)
+      if (from < partition.end && segment.agrees_until(epoch_history, from) > from)
         partition.segments.push_back(segment);
       return true;
     });
-    const SegmentEpochs kept = epochs_between(lineage, partition.start, partition.end - int64_t{1});
+    const SegmentEpochs kept = epochs_between(epoch_history, partition.start, partition.end - int64_t{1});
     partition.epochs.assign(kept.begin(), kept.end());
   }
 

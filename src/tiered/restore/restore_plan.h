@@ -1,7 +1,7 @@
 // Plans the restore of a topic from the objects of a bucket alone.
 //
 // Invariants
-//   contiguous   Complete segments of one lineage, that of the newest manifest, cover a partition from its start to its end.
+//   contiguous   Complete segments of one epoch history, that of the newest manifest, cover a partition from its start to its end.
 //   no revival   No record is restored that the newest leader note shows as deleted or discarded.
 //   repeatable   The same objects give the same plan, so that an interrupted restore can continue.
 #pragma once

@@ -38,9 +38,9 @@ class RestorePlanTest : public testing::Test, public BucketReader {
                                 .start_offset = Offset(first),
                                 .end_offset = Offset(last),
                                 .size_bytes = 3,
-                                .epochs = epochs_between(lineage_, Offset(first), Offset(last))};
+                                .epochs = epochs_between(epoch_history_, Offset(first), Offset(last))};
     const std::string snapshot = format_producer_snapshot(producers_),
-                      epochs = format_leader_epochs(lineage_);
+                      epochs = format_leader_epochs(epoch_history_);
     std::string key = object_key("p/", name_, segment, ObjectKind::kLog);
     key.resize(key.rfind('.'));
     objects_[key + ".log"] = "log";
@@ -50,8 +50,8 @@ class RestorePlanTest : public testing::Test, public BucketReader {
     return key;
   }
   void note(int32_t epoch, int64_t log_start) {
-    objects_[leader_note_key("p/", name_, LeaderEpoch(epoch))] =
-        format_leader_note({LeaderEpoch(epoch), Offset(log_start), 4, 3, {{"segment.ms", "5"}}, lineage_});
+    objects_[leader_note_key("p/", name_, LeaderEpoch(epoch))] = format_leader_note(
+        {LeaderEpoch(epoch), Offset(log_start), 4, 3, {{"segment.ms", "5"}}, epoch_history_});
   }
   const PartitionRestore& expect_range(int64_t start, int64_t end) {
     plan_ = plan_restore(*this, "p/", name_.topic, name_.id.topic_id).value();
@@ -62,20 +62,20 @@ class RestorePlanTest : public testing::Test, public BucketReader {
   }
 
   NamedPartition name_{"t", {{1, 2}, PartitionId(1)}};
-  std::vector<EpochEntry> lineage_{{LeaderEpoch(0), Offset(0)}};
+  std::vector<EpochEntry> epoch_history_{{LeaderEpoch(0), Offset(0)}};
   ProducerState producers_;
   std::map<std::string, std::string> objects_;
   RestorePlan plan_;
 };
 
-TEST_F(RestorePlanTest, FollowsTheNewestLineageEvenIfItIsShorter) {
+TEST_F(RestorePlanTest, FollowsTheNewestEpochHistoryEvenIfItIsShorter) {
   upload(0, 9);
   upload(10, 19);
   upload(20, 29);
-  lineage_.push_back({LeaderEpoch(2), Offset(15)});
+  epoch_history_.push_back({LeaderEpoch(2), Offset(15)});
   upload(13, 17);
   const PartitionRestore& partition = expect_range(0, 18);
-  EXPECT_EQ(partition.epochs, lineage_);
+  EXPECT_EQ(partition.epochs, epoch_history_);
   EXPECT_EQ(partition.segments.size(), 3U);
   EXPECT_EQ(plan_.unused_segments, 1);
   EXPECT_EQ(plan_.highest_epoch.value, 2);
@@ -116,7 +116,7 @@ TEST_F(RestorePlanTest, DeletedRecordsDoNotReturn) {
 TEST_F(RestorePlanTest, TheNoteRevealsDiscardedAndMissingSegments) {
   upload(5, 9);
   upload(10, 19);
-  lineage_.push_back({LeaderEpoch(2), Offset(15)});
+  epoch_history_.push_back({LeaderEpoch(2), Offset(15)});
   note(2, 0);
   const std::vector<OffsetGap> gaps{{Offset(0), Offset(4)}};
   EXPECT_EQ(expect_range(5, 10).gaps, gaps);

@@ -7,7 +7,7 @@
 namespace moldau::tiered::samples {
 
 // `epochs`: pairs of an epoch and its start.
-inline std::vector<EpochEntry> lineage(std::initializer_list<std::pair<int32_t, int64_t>> epochs) {
+inline std::vector<EpochEntry> epoch_history(std::initializer_list<std::pair<int32_t, int64_t>> epochs) {
   std::vector<EpochEntry> entries;
   entries.reserve(epochs.size());
   for (const auto& [epoch, start] : epochs) entries.push_back({LeaderEpoch(epoch), Offset(start)});
@@ -15,7 +15,7 @@ inline std::vector<EpochEntry> lineage(std::initializer_list<std::pair<int32_t, 
 }
 
 inline RemoteSegment segment(uint64_t id, int64_t start, int64_t end,
-                             const std::vector<EpochEntry>& epochs = lineage({{0, 0}})) {
+                             const std::vector<EpochEntry>& epochs = epoch_history({{0, 0}})) {
   return {.id = {7, id},
           .start_offset = Offset(start),
           .end_offset = Offset(end),

@@ -100,7 +100,7 @@ TEST_F(RemoteRetention, ADeposedLeaderChangesNothing) {
   EXPECT_EQ(deleted(plan()), Starts{});
 }
 
-TEST_F(RemoteRetention, ADiscardedLineageGoesWhenItExpiresAndNoReplicaHasIt) {
+TEST_F(RemoteRetention, ADiscardedEpochHistoryGoesWhenItExpiresAndNoReplicaHasIt) {
   view_.epochs = {{LeaderEpoch(3), Offset(0)}};
   view_.local_start = view_.pending_start = Offset(0);
   view_.policy.retention_ms = 100;

@@ -123,7 +123,7 @@ class RetentionPlanner {
     return end > begin ? std::optional(end) : std::nullopt;
   }
 
-  // A replica outside the ISR may still have a discarded lineage, and an unclean election may bring it back.
+  // A replica outside the ISR may still have a discarded epoch history, and an unclean election may bring it back.
   bool may_discard(const RemoteSegment& segment) const {
     return view_.all_replicas_in_sync && segment.epochs.back().epoch < view_.epoch;
   }

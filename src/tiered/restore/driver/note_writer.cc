@@ -12,7 +12,7 @@ namespace {
 
 // Only that note tells a restore that the later history omits records of another cluster.
 bool shows_foreign_uploads(const LeaderNote& earlier, const LeaderNote& own) {
-  const auto fork = fork_after(earlier.epoch, own.lineage);
+  const auto fork = fork_after(earlier.epoch, own.epoch_history);
   return earlier.cluster_id != own.cluster_id && fork && earlier.uploaded_end > *fork;
 }
 
@@ -66,7 +66,7 @@ struct NoteRemoval {
 bool adds_no_uploads(const LeaderNote& later, const LeaderNote& own) {
   if (later.cluster_id.empty() || later.cluster_id == own.cluster_id)
     return false;  // its leader would remove the evidence
-  return fork_after(own.epoch, later.lineage) == later.uploaded_end && later.uploaded_end > Offset(0) &&
+  return fork_after(own.epoch, later.epoch_history) == later.uploaded_end && later.uploaded_end > Offset(0) &&
          later.uploaded_end <= std::max(own.uploaded_end, own.log_start);
 }
 

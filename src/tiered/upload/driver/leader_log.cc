@@ -44,7 +44,7 @@ void add_replica_progress(Partition& partition, LeaderView& view) {
 
 LeaderSample sample_leader(Partition& partition, Offset uploaded_end) {
   const Log& log = partition.log();
-  const Lineage epochs = log.leader_epochs().entries();
+  const EpochHistory epochs = log.leader_epochs().entries();
   LeaderSample sample{.view = {.policy = tier_policy_of(partition.options().log),
                                .epoch = partition.role().epoch(),
                                .epochs = {epochs.begin(), epochs.end()},

@@ -206,7 +206,7 @@ void LedPartition::on_uploaded(const Status& status) {
   }
   if (status) {
     counters.copy_bytes += segment.size;
-    // Also if the lineage has no epoch for its first offsets, so that it is not uploaded for ever.
+    // Also if the epoch history has no epoch for its first offsets, so that it is not uploaded for ever.
     if (uploaded_end_ >= segment.base) uploaded_end_ = std::max(uploaded_end_, segment.end);
   } else {
     ++counters.copy_errors;
@@ -226,7 +226,7 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
                                        : make_leader_note(*context_.image, context_.cluster_id,
                                                           log_.name().id, view.epoch, view.log_start);
   if (note) {
-    note->lineage = view.epochs;
+    note->epoch_history = view.epochs;
     note->uploaded_end = table.highest_offset(view.epochs, view.log_end).value_or(Offset(-1)) + 1;
   }
   const bool due =
