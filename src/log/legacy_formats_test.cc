@@ -113,7 +113,7 @@ TEST_F(LegacyLog, SearchByTimeFindsTheInnerRecord) {
     EXPECT_EQ(search(kMaxTimestamp), Hit(6, 1900));
     ASSERT_TRUE(open(Offset(0)));
   }
-  ASSERT_TRUE(log->advance_log_start(Offset(7), log->log_end()));
+  ASSERT_TRUE(log->advance_log_start(Offset(7), log->log_end(), "a test"));
   EXPECT_EQ(search(0), Hit(7, 1020));
   EXPECT_EQ(search(1031), Hit(9, 1500)) << "LogAppendTime";
 }

@@ -1,5 +1,7 @@
 #include "log/log.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/assert.h"
@@ -36,7 +38,8 @@ void Log::update_options(const LogOptions& options) {
   parts_.manifest->allow_header_sums(options.lists_header_sums);
   parts_.options = options;
   if (!parts_.options.may_be_remote())
-    (void)advance_log_start(parts_.segments.local_start(), parts_.segments.end());
+    (void)advance_log_start(parts_.segments.local_start(), parts_.segments.end(),
+                            "the topic has no remote part");
 }
 
 std::vector<Log::SegmentInfo> Log::segments() const {
@@ -62,12 +65,15 @@ std::optional<EpochEndOffset> Log::end_offset_for_epoch(LeaderEpoch epoch) const
   return EpochEndOffset{found->epoch, found->start};
 }
 
-Result<bool> Log::advance_log_start(Offset to, Offset high_watermark) {
+Result<bool> Log::advance_log_start(Offset to, Offset high_watermark, std::string_view reason) {
   if (to > high_watermark)
     return fail(ErrorCode::kOffsetOutOfRange, parts_.files.name() + ": log start can't move to " +
                                                   std::to_string(to.value) + ", beyond the high watermark " +
                                                   std::to_string(high_watermark.value));
-  return parts_.raise_log_start(to);
+  if (!parts_.raise_log_start(to)) return false;
+  parts_.files.logger().debug(
+      "log", fmt::format("{}: the log start offset rises to {}: {}", parts_.files.name(), to.value, reason));
+  return true;
 }
 
 void Log::on_renamed(const std::string& directory) {

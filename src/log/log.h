@@ -153,7 +153,7 @@ class Log {
 
   // DeleteRecords, or a follower that hears of its leader's log start. OFFSET_OUT_OF_RANGE beyond the high watermark.
   // The segments below go with the next retention.
-  Result<bool> advance_log_start(Offset to, Offset high_watermark);
+  Result<bool> advance_log_start(Offset to, Offset high_watermark, std::string_view reason);
   // Begins a new segment at log end unless the active one is empty.
   Status roll(WallMs now_ms) { return appender_.roll(now_ms); }
 

@@ -121,7 +121,7 @@ TEST_F(DirectoryTest, ACleanStopAndTheNextStart) {
   auto a = create("a", 0), b = create("b-c", 3);
   append(*a, cache, 30);
   append(*b, cache, 3);
-  ASSERT_TRUE(a->advance_log_start(Offset(5), Offset(60)));
+  ASSERT_TRUE(a->advance_log_start(Offset(5), Offset(60), "a test"));
   for (Log* log : {a.get(), b.get()}) ASSERT_TRUE(log->close(5000));
   const std::pair at(std::string("a"), PartitionId(0)), bt(std::string("b-c"), PartitionId(3));
   ASSERT_TRUE(directory->write_checkpoint(CheckpointKind::kRecoveryPoint,

@@ -129,7 +129,7 @@ struct FullDiskRetention : LogDurability {
     append_some(batches);
     ASSERT_TRUE(flush());
     ASSERT_TRUE(log->roll(now));
-    ASSERT_TRUE(log->advance_log_start(log->log_end(), log->log_end()));
+    ASSERT_TRUE(log->advance_log_start(log->log_end(), log->log_end(), "a test"));
     disk->set_capacity(disk->used_bytes());
     ASSERT_FALSE(flush());
   }

@@ -78,7 +78,7 @@ TEST_F(LogTest, ReadBounds) {
   EXPECT_FALSE(whole->first_entry_incomplete);
   auto none = log->read({.offset = Offset(0), .max_bytes = 0, .upper_bound = Offset(3)});
   EXPECT_EQ(none->range.length, 0);
-  ASSERT_TRUE(*log->advance_log_start(Offset(2), Offset(3)));
+  ASSERT_TRUE(*log->advance_log_start(Offset(2), Offset(3), "a test"));
   EXPECT_EQ(log->read({.offset = Offset(1), .max_bytes = 9, .upper_bound = Offset(3)}).error().code,
             ErrorCode::kOffsetOutOfRange);
 }
@@ -362,7 +362,7 @@ TEST_F(LogTest, FindsTimestampsDownToTheRecord) {
     ASSERT_TRUE(close());
     ASSERT_TRUE(open(Offset(0), true));
   }
-  ASSERT_TRUE(*log->advance_log_start(Offset(10), log->log_end()));
+  ASSERT_TRUE(*log->advance_log_start(Offset(10), log->log_end(), "a test"));
   EXPECT_EQ((*find(0))->offset, Offset(10));
 }
 
@@ -385,7 +385,7 @@ TEST_F(LogTest, RetentionBySizeTimeAndLogStart) {
   options.retention_bytes = -1;
   options.cleanup_delete = false;
   log->update_options(options);
-  ASSERT_TRUE(*log->advance_log_start(segments[3].base + 1, log->log_end()));
+  ASSERT_TRUE(*log->advance_log_start(segments[3].base + 1, log->log_end(), "a test"));
   ASSERT_TRUE(*retain(log->log_end()));  // below log start, whatever the policy
   EXPECT_EQ(log->segments().front().base, segments[3].base);
   EXPECT_EQ(log->log_start(), segments[3].base + 1);
@@ -470,11 +470,12 @@ TEST_F(LogTest, TruncateFully) {
 
 TEST_F(LogTest, DeleteRecords) {
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(append({.records = 2}, {.leader_epoch = LeaderEpoch(i / 5)}));
-  EXPECT_EQ(log->advance_log_start(Offset(5), Offset(4)).error().code, ErrorCode::kOffsetOutOfRange);
-  EXPECT_TRUE(*log->advance_log_start(Offset(5), Offset(20)));
-  EXPECT_FALSE(*log->advance_log_start(Offset(5), Offset(20)));
+  EXPECT_EQ(log->advance_log_start(Offset(5), Offset(4), "a test").error().code,
+            ErrorCode::kOffsetOutOfRange);
+  EXPECT_TRUE(*log->advance_log_start(Offset(5), Offset(20), "a test"));
+  EXPECT_FALSE(*log->advance_log_start(Offset(5), Offset(20), "a test"));
   EXPECT_EQ(log->leader_epochs().earliest()->start, Offset(5));
-  EXPECT_TRUE(*log->advance_log_start(Offset(12), Offset(20)));
+  EXPECT_TRUE(*log->advance_log_start(Offset(12), Offset(20), "a test"));
   EXPECT_EQ(log->leader_epochs().earliest(), (EpochEntry{LeaderEpoch(1), Offset(12)}));
 }
 

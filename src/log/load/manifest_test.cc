@@ -71,7 +71,7 @@ struct ManifestTest : testing::Test, Fixture {
   }
 
   Status trim(Offset to) {
-    TRY(log->advance_log_start(to, log->log_end()));
+    TRY(log->advance_log_start(to, log->log_end(), "a test"));
     TRY(retain(log->log_end()));
     return {};
   }
@@ -154,7 +154,7 @@ TEST_F(ManifestTest, ALossShowsExactlyAfterACrashInARepair) {
 }
 
 TEST_F(ManifestTest, ItOverrulesKafkasFiles) {
-  ASSERT_TRUE(log->advance_log_start(Offset(3), Offset(60)) && close());
+  ASSERT_TRUE(log->advance_log_start(Offset(3), Offset(60), "a test") && close());
   const std::string epochs = *disk->read_whole(in_log(kLeaderEpochFile));
   for (const bool clean : {true, false})
     for (const int log_start : {0, 43, 900}) {

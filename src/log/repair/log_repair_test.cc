@@ -179,7 +179,7 @@ TEST(LogRepairTest, AfterACrashALostFirstSegmentDiffersFromADeletedOne) {
   EXPECT_EQ(lost.ranges(), lost.span(0, 9));
 
   HarmedLog deleted;
-  ASSERT_TRUE(deleted.log->advance_log_start(deleted.batches[10].base, deleted.end));
+  ASSERT_TRUE(deleted.log->advance_log_start(deleted.batches[10].base, deleted.end, "a test"));
   ASSERT_EQ(deleted.retain_once(deleted.end), true);
   ASSERT_TRUE(deleted.open(deleted.end));
   EXPECT_TRUE(deleted.ranges().empty());
@@ -336,7 +336,7 @@ TEST(TrimmedLogTest, NewRecordsDoNotPinADeletedSegment) {
   ASSERT_TRUE(f.open(Offset(0), true));
   while (f.log->segments().back().size < 1 << 20) ASSERT_TRUE(f.append({.records = 100, .timestamp = f.now}));
   const Offset end = f.log->log_end();
-  ASSERT_TRUE(f.log->advance_log_start(end, end));
+  ASSERT_TRUE(f.log->advance_log_start(end, end, "a test"));
   ASSERT_TRUE(f.append({.timestamp = f.now}));
   EXPECT_EQ(f.log->active_base(), end);
 }

@@ -200,7 +200,7 @@ class Node : public OneLog {
     const int64_t span = log->log_end() - log->log_start();
     const Offset to =
         log->log_start() + static_cast<int64_t>(prng_.below(static_cast<uint64_t>(span / 2) + 1));
-    TRY(log->advance_log_start(to, log->log_end()));
+    TRY(log->advance_log_start(to, log->log_end(), "a test"));
     tell("delete");
     return {};
   }

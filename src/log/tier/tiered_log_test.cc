@@ -51,7 +51,7 @@ class TieredLogTest : public testing::Test, public Fixture {
 };
 
 TEST_F(TieredLogTest, LocalRetentionKeepsTheLogStartOffsetAndTheEpochs) {
-  ASSERT_TRUE(log->advance_log_start(Offset(1), kTieredLogEnd));
+  ASSERT_TRUE(log->advance_log_start(Offset(1), kTieredLogEnd, "a test"));
   drop_two_segments();
   EXPECT_EQ(log->log_start(), Offset(1));
   EXPECT_EQ(log->leader_epochs().epoch_for_offset(Offset(1)), LeaderEpoch(1));
@@ -65,7 +65,7 @@ TEST_F(TieredLogTest, OnlyTheLogStartRemovesAFollowersSegmentThatIsNotUploaded) 
   log->update_options(options);
   EXPECT_FALSE(log->retention_due(now, kTieredLogEnd));
   EXPECT_FALSE(*retain_once(kTieredLogEnd, {.evict_below = kTieredLogEnd}));
-  ASSERT_TRUE(log->advance_log_start(third, kTieredLogEnd));
+  ASSERT_TRUE(log->advance_log_start(third, kTieredLogEnd, "a test"));
   EXPECT_TRUE(*retain_once(kTieredLogEnd));
   EXPECT_EQ(log->segments().front().base, third);
 }
@@ -97,7 +97,7 @@ TEST_F(TieredLogTest, TurningTieringOffGivesUpTheRemotePart) {
 }
 
 TEST_F(TieredLogTest, TheEpochsReplaceALostCheckpoint) {
-  ASSERT_TRUE(log->advance_log_start(Offset(5), kTieredLogEnd));
+  ASSERT_TRUE(log->advance_log_start(Offset(5), kTieredLogEnd, "a test"));
   drop_two_segments();
   ASSERT_TRUE(close());
   ASSERT_TRUE(open());

@@ -428,7 +428,7 @@ std::optional<OffsetAndEpoch> RaftLog::first_snapshot_to_keep() const {
 // After a crash in between, the next start or snapshot continues.
 void RaftLog::delete_segments(Offset start, Offset delivered) {
   if (deleting_segments_ || !available()) return;
-  if (const auto moved = log().advance_log_start(start, delivered); !moved)
+  if (const auto moved = log().advance_log_start(start, delivered, "a snapshot has the records"); !moved)
     return retention_failed(moved.error());
   auto scan = log().prepare_retention(core_.wall_ms(), delivered);
   if (!scan) return;

@@ -292,7 +292,7 @@ TEST(CheckpointSchedule, high_watermarks_follow_appends_new_topics_and_failed_wr
 TEST(CheckpointSchedule, each_file_has_its_own_interval) {
   Scheduled s({.log_start_ms = 0, .high_watermark_ms = INT64_MAX});
   s.b.on_partition("t", [](Partition& p, io::Task done) {
-    EXPECT_TRUE(p.log().advance_log_start(Offset(2), Offset(3)));
+    EXPECT_TRUE(p.log().advance_log_start(Offset(2), Offset(3), "a test"));
     done();
   });
   s.b.world().run_for(1s);

@@ -218,7 +218,8 @@ void PartitionFollower::follow_offsets(const Fetched& fetched) {
 }
 
 void PartitionFollower::advance_log_start(Offset start) {
-  if (start > log().log_start() && log().advance_log_start(start, role_.high_watermark()))
+  if (start > log().log_start() &&
+      log().advance_log_start(start, role_.high_watermark(), "the leader's has risen"))
     role_.watches().note_change();
 }
 

@@ -112,7 +112,7 @@ void PartitionMirror::compare(Buffer of_source, const std::shared_ptr<ColdRead>&
 
 void PartitionMirror::advance_log_start(Offset start) {
   if (start <= log().log_start() || !is_unsealed_copy(owner_) ||
-      !log().advance_log_start(start, role_.high_watermark()))
+      !log().advance_log_start(start, role_.high_watermark(), "the source's has risen"))
     return;
   role_.watches().note_change();
   owner_.note_tier_event();

@@ -289,7 +289,7 @@ std::optional<ports::DeleteAnswer> PartitionRole::delete_records(
   const Offset end = leader_->high_watermark();
   const Offset to = query.offset == Offset(-1) ? end : query.offset;
   if (to < Offset(0) || to > end) return ports::DeleteAnswer{.error = ErrorCode::kOffsetOutOfRange};
-  if (const auto moved = log().advance_log_start(to, end); !moved)
+  if (const auto moved = log().advance_log_start(to, end, "a request has deleted the records"); !moved)
     return ports::DeleteAnswer{.error = moved.error().code};
   watches_.note_change();
   owner_.note_tier_event();

@@ -122,7 +122,7 @@ void PartitionTier::check(const ClosedSegment& segment, const std::shared_ptr<Se
 
 void PartitionTier::advance_log_start(LeaderEpoch epoch, Offset to, LogOwner::Done done) {
   if (!ready() || !role_.leads_in(epoch)) return done(fail(ErrorCode::kNotLeaderOrFollower));
-  const auto moved = log().advance_log_start(to, role_.high_watermark());
+  const auto moved = log().advance_log_start(to, role_.high_watermark(), "retention in the remote store");
   if (!moved) return done(std::unexpected(moved.error()));
   if (*moved) role_.watches().note_change();
   checkpoint_.write_log_start([this, watch = lifetime_.watch(), to, done = std::move(done)]() mutable {
@@ -143,7 +143,7 @@ void PartitionTier::on_role_changed() {
   const LogOptions& options = owner_.options().log;
   const bool led_tiered = std::exchange(leads_tiered_, role_.leader() && options.tiered());
   if (led_tiered && role_.leader() && !options.tiered()) {  // OneLogStart
-    (void)log().advance_log_start(log().local_start(), log().log_end());
+    (void)log().advance_log_start(log().local_start(), log().log_end(), "tiering was turned off");
     role_.watches().note_change();
   }
   if (!options.may_be_remote()) return;
@@ -196,7 +196,7 @@ void PartitionTier::complete_history(const ports::EpochStarts& remote) {
   for (const OffsetAndEpoch& start : remote) earlier.assign(start.epoch, start.offset);
   earlier.truncate_from_end(history_start());
   log().prepend_epochs(std::move(earlier));
-  (void)log().advance_log_start(history_start(), log().log_end());
+  (void)log().advance_log_start(history_start(), log().log_end(), "the remote store has no earlier records");
   host_.logger.info(
       "tiered", fmt::format("{}: compared the leader epochs with tiered storage; the log starts at offset {}",
                             owner_.name(), log().log_start().value));
