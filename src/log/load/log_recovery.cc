@@ -311,7 +311,9 @@ JudgeRules LogLoader::recovery_rules(size_t index, LeaderEpoch epoch_before) con
                          : std::max({manifest.end, plan_.recovery_point.value_or(Offset(0)),
                                      plan_.is_imported ? Offset(0) : damage_end});
   rules.epoch_before = epoch_before;
-  rules.max_epoch = how_.max_epoch;
+  const bool is_witnessed =
+      how_.witnessed.last_epoch != kNoLeaderEpoch && how_.witnessed.bytes == log_.segments.bytes();
+  rules.max_epoch = is_witnessed ? how_.witnessed.last_epoch : how_.max_epoch;
   const ListedSegment* listed = manifest.find(rules.base);
   if (listed && listed->header_sum && listed->header_sum->offsets == manifest.end_of(*listed) - rules.base)
     rules.gapless_end = manifest.end_of(*listed);

@@ -4,6 +4,15 @@
 
 namespace moldau {
 
+LogExtent LogParts::extent() const {
+  auto entries = epochs->entries();
+  while (!entries.empty() && entries.back().start >= segments.end())
+    entries = entries.first(entries.size() - 1);
+  // An interrupted truncation may have left no segment.
+  const uint32_t sum = segments.empty() ? 0 : segments.active().header_sum.value_or(HeaderSum()).checksum;
+  return {segments.end(), entries.empty() ? kNoLeaderEpoch : entries.back().epoch, segments.bytes(), sum};
+}
+
 void LogParts::check_invariants() const {
   ASSERT(!segments.empty() && segments.active().growing, "the last segment takes appends");
   ASSERT(segments.local_start() <= segments.end() && segments.active().base <= segments.end(), "L1");

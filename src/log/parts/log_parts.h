@@ -39,13 +39,7 @@ struct LogParts {
   LogParts(const LogParts&) = delete;
   LogParts& operator=(const LogParts&) = delete;
 
-  LogExtent extent() const {
-    auto entries = epochs->entries();
-    while (!entries.empty() && entries.back().start >= segments.end())
-      entries = entries.first(entries.size() - 1);
-    return {segments.end(), entries.empty() ? kNoLeaderEpoch : entries.back().epoch, segments.bytes(),
-            segments.active().header_sum.value_or(HeaderSum()).checksum};
-  }
+  LogExtent extent() const;
   void check_invariants() const;  // L1, L2 and L4 of log/log.h, after a load, a truncation or a repair
   void note_extent() { files.witness().note(extent()); }  // after each change of the log end or the size
   ManifestUpdate manifest_update() const {
