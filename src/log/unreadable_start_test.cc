@@ -80,6 +80,7 @@ TEST(UnreadableStart, TheRecordsAroundABadBlockAreFlushed) {
   ASSERT_TRUE(node.open(Offset(0), true));
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(node.append({.value_bytes = 1000}));
   node.how.witnessed = extent_of(*node.log);
+  node.how.only_copy = true;
   node.disk->make_unreadable(node.log->directory() + "/" + offset_file_name(Offset(0), kLogSuffix), 8192);
   ASSERT_TRUE(node.open(Offset(0)));
   ASSERT_TRUE(node.flush());

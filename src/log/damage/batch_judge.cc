@@ -101,7 +101,7 @@ bool BatchJudge::has_wrong_epoch(const BatchFrame& frame, const BatchFrame& succ
   if (listed_epoch(frame))
     return differs_from_history(frame) && !(last_differed_ && epoch == epoch_) &&
            !(second == epoch && differs_from_history(successor));
-  if (frame.base_offset < rules_.epochs_end && rules_.epochs.empty()) return false;
+  if (frame.base_offset < rules_.epochs_end && (rules_.epochs.empty() || epoch_.value < 0)) return false;
   // A batch that was not flushed, or lies below the log start offset: one epoch that breaks the order is wrong.
   if (epoch > rules_.max_epoch) return true;
   return epoch < epoch_ ? second != epoch : second.value >= 0 && second < epoch && second >= epoch_;

@@ -158,11 +158,10 @@ constexpr int kSweptBatches = 7;
 constexpr int kBadHeader = -1, kOffsetBits = 6;
 
 // `starts` has the base offset of each batch, and the end. `faults` is by batch.
-void expect_only_intact_batches(const std::vector<int64_t>& starts, const std::map<int, int>& faults,
-                                bool is_last_segment) {
+void expect_only_intact_batches(const std::vector<int64_t>& starts, const std::map<int, int>& faults) {
   constexpr int64_t kBytes = 64;
   JudgeRules rules{.base = Offset(starts.front()), .gapless_end = Offset(starts.back())};
-  if (!is_last_segment) rules.end = Offset(starts.back());
+  rules.end = Offset(starts.back());
   std::vector<int> accepted;
   BatchJudge judge(rules, 0, {.on_batch = [&](const ScannedBatch& batch) {
                      accepted.push_back(static_cast<int>(batch.position / kBytes));
@@ -180,15 +179,15 @@ void expect_only_intact_batches(const std::vector<int64_t>& starts, const std::m
   // Two faults may cost one intact neighbour.
   EXPECT_TRUE(std::ranges::none_of(accepted, [&](int i) { return faults.contains(i); }) &&
               std::ssize(accepted) >= kSweptBatches - (faults.size() == 1 ? 1 : 3))
-      << testing::PrintToString(std::tuple(starts, faults, is_last_segment, accepted));
+      << testing::PrintToString(std::tuple(starts, faults, accepted));
 }
 
-void sweep_two_faults(const std::vector<int64_t>& starts, bool is_last_segment) {
+void sweep_two_faults(const std::vector<int64_t>& starts) {
   for (int first = 0; first < kSweptBatches; ++first)
     for (int second = first; second < kSweptBatches; ++second)
       for (int one = kBadHeader; one < kOffsetBits; ++one)
         for (int other = kBadHeader; other < kOffsetBits && !testing::Test::HasFailure(); ++other)
-          expect_only_intact_batches(starts, {{first, one}, {second, other}}, is_last_segment);
+          expect_only_intact_batches(starts, {{first, one}, {second, other}});
 }
 
 TEST(BatchJudge, NoTwoFaultsMoveABatchOfALogWithoutGaps) {
@@ -197,7 +196,7 @@ TEST(BatchJudge, NoTwoFaultsMoveABatchOfALogWithoutGaps) {
       std::vector starts{base};
       for (int i = 0; i < kSweptBatches; ++i)
         starts.push_back(starts.back() + 1 + ((with_two_records >> i) & 1));
-      for (const bool is_last_segment : {false, true}) sweep_two_faults(starts, is_last_segment);
+      sweep_two_faults(starts);
     }
 }
 

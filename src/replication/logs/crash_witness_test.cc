@@ -44,7 +44,7 @@ class CrashWitnessTest : public ::testing::Test {
         .claim = StopClaim::kCrash, .log_end = log_->log_end(), .damaged = !log_->damage().ranges().empty()};
     witness_.testify(id_, log_.get(), evidence_);
     log_->attach(cache_);
-    return !judge_replica(evidence_).refutes_claim;
+    return !judge_replica(evidence_, {}).refutes_claim;
   }
   void run(int64_t epoch) {
     EXPECT_TRUE(load());

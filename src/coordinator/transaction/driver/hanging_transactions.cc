@@ -48,7 +48,7 @@ std::optional<HangingTransactions::Open> HangingTransactions::open_in(Partition&
   if (!partition.has_log() || !partition.leads() || partition.is_unsealed_copy()) return std::nullopt;
   const Log& log = partition.log();
   const ProducerEntry* entry = log.producers().find(producer);
-  if (!entry || !entry->in_transaction() || log.damage().doubt()) return std::nullopt;
+  if (!entry || !entry->in_transaction() || log.damage().stale_producer_state()) return std::nullopt;
   return Open{.partition = partition.identity().id,
               .leader_epoch = partition.leader()->epoch(),
               .abort = {.producer = {producer, epoch_that_fences(entry->epoch)},
