@@ -78,6 +78,20 @@ health::StorageReport storage_report_of(const StorageSample& sample, const ports
   return report;
 }
 
+void list_controllers(const ClusterImage& image, const StoragePeers::Targets& peers,
+                      health::StorageReport& report) {
+  for (const auto& [id, target] : peers)
+    if (!image.broker(id)) report.controllers.push_back(id.value);
+  image.controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
+    if (!has_conflicts_version(controller.features)) report.older_controllers.push_back(id.value);
+  });
+}
+
+void list_if_full(const io::DiskReserve& disk, health::StorageReport& report) {
+  if (disk.is_full())
+    report.full_disks.push_back({disk.directory(), disk.space().usable_bytes, disk.reserve_bytes()});
+}
+
 using ReportedHolds = std::vector<health::ReportedHold>;
 
 ReportedHolds holds_of(PartitionLane& lane, const std::string& topic) {
@@ -236,20 +250,14 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     report.scrub = {pass.id,          pass.finished,         pass.logs,     pass.total_logs,   pass.bytes,
                     pass.total_bytes, pass.damaged_segments, pass.failures, pass.first_failure};
     const auto image = parts_.image();
-    for (const auto& [id, target] : peers_.targets(*image))
-      if (!image->broker(id)) report.controllers.push_back(id.value);
-    image->controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
-      if (!has_conflicts_version(controller.features)) report.older_controllers.push_back(id.value);
-    });
+    list_controllers(*image, peers_.targets(*image), report);
     if (stuck_dead_letters_) report.stuck_dead_letters = stuck_dead_letters_();
     if (stalled_mirrors_) report.stalled_mirrors = stalled_mirrors_();
     if (stalled_queues_) report.stalled_queues = stalled_queues_();
     if (stuck_replicas_) report.stuck_replicas = stuck_replicas_();
     report.cleanup_paused = parts_.partitions && cleanup_paused_;
     if (disks_)
-      for (const io::DiskReserve* disk : disks_())
-        if (disk->is_full())
-          report.full_disks.push_back({disk->directory(), disk->space().usable_bytes, disk->reserve_bytes()});
+      for (const io::DiskReserve* disk : disks_()) list_if_full(*disk, report);
     done(std::move(report));
   });
 }
