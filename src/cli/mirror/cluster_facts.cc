@@ -54,6 +54,24 @@ Status read_copied_configs(Cluster& cluster, const std::vector<client::ConfigRes
   return {};
 }
 
+Status read_group_offsets(Cluster& cluster, BrokerId broker, const std::string& name, ClusterFacts& facts) {
+  TRY_ASSIGN(const auto reply,
+             cluster.ask_broker(broker,
+                                protocol::OffsetFetchRequest{
+                                    .group_id = name, .topics = std::nullopt, .require_stable = true},
+                                std::nullopt, {2, 7}));
+  if (reply->error_code != 0) return std::unexpected(answer_error("group " + name, reply->error_code));
+  for (const auto& topic : reply->topics) {
+    for (const auto& p : topic.partitions) {
+      const TopicPartitionName partition{std::string(topic.name), p.partition_index};
+      if (!facts.ranges.contains(partition)) continue;
+      if (p.error_code != 0 || p.committed_offset >= 0)
+        facts.groups[name][partition] = p.error_code == 0 ? p.committed_offset : kUnstableOffset;
+    }
+  }
+  return {};
+}
+
 // It asks the broker that lists a group, because FindCoordinator can create a topic.
 Status read_groups_of(Cluster& cluster, BrokerId broker, const mirror::NameFilter& filter,
                       ClusterFacts& facts) {
@@ -69,20 +87,7 @@ Status read_groups_of(Cluster& cluster, BrokerId broker, const mirror::NameFilte
       facts.share_groups[name] = broker;
       continue;
     }
-    TRY_ASSIGN(const auto reply,
-               cluster.ask_broker(broker,
-                                  protocol::OffsetFetchRequest{
-                                      .group_id = name, .topics = std::nullopt, .require_stable = true},
-                                  std::nullopt, {2, 7}));
-    if (reply->error_code != 0) return std::unexpected(answer_error("group " + name, reply->error_code));
-    for (const auto& topic : reply->topics) {
-      for (const auto& p : topic.partitions) {
-        const TopicPartitionName partition{std::string(topic.name), p.partition_index};
-        if (!facts.ranges.contains(partition)) continue;
-        if (p.error_code != 0 || p.committed_offset >= 0)
-          facts.groups[name][partition] = p.error_code == 0 ? p.committed_offset : kUnstableOffset;
-      }
-    }
+    TRY(read_group_offsets(cluster, broker, name, facts));
   }
   return {};
 }

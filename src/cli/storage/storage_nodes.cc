@@ -15,6 +15,32 @@ Result<health::StorageReport> read_storage_reply(
   return report;
 }
 
+Status check_storage_topic(Cluster& cluster, const std::string& topic) {
+  TRY_ASSIGN(const auto topics, named_topics(cluster, std::span(&topic, 1)));
+  for (const TopicInfo& found : topics)
+    if (found.error != ErrorCode::kNone) return std::unexpected(no_topic(found));
+  return {};
+}
+
+// The error of the requested node, or of the only one, is returned. Other errors go to the session.
+Result<health::StorageReports> reports_among(StorageReplies replies, std::optional<int32_t> node,
+                                             Session& session) {
+  health::StorageReports reports;
+  for (auto& [id, report] : replies) {
+    if (node && id != *node) continue;
+    if (report)
+      reports[id] = *std::move(report);
+    else if (node || replies.size() == 1)
+      return std::unexpected(report.error());
+    else if (report.error().code == ErrorCode::kUnsupportedVersion)
+      session.warn(report.error().message);
+    else
+      session.failed(report.error());
+  }
+  if (reports.empty()) return fail(ErrorCode::kBrokerNotAvailable, "no node has returned a report");
+  return reports;
+}
+
 }  // namespace
 
 StorageQuery storage_query(StorageAction action, std::string_view topic) {
@@ -60,11 +86,7 @@ StorageReplies StorageNodes::discover(const std::set<int32_t>& brokers, std::str
 
 Result<health::StorageReports> StorageNodes::select(Session& session, std::optional<int32_t> node,
                                                     const std::string& topic) {
-  if (!topic.empty() && topic != kClusterMetadataTopic) {
-    TRY_ASSIGN(const auto topics, named_topics(cluster_, std::span(&topic, 1)));
-    for (const TopicInfo& found : topics)
-      if (found.error != ErrorCode::kNone) return std::unexpected(no_topic(found));
-  }
+  if (!topic.empty() && topic != kClusterMetadataTopic) TRY(check_storage_topic(cluster_, topic));
   TRY(cluster_.learn_brokers());
   protocol::DescribeClusterRequest request;
   request.include_fenced_brokers = true;
@@ -88,20 +110,7 @@ Result<health::StorageReports> StorageNodes::select(Session& session, std::optio
         forwarders_.contains(*node)
             ? fmt::format("node {} is only a controller, so it has no topics", *node)
             : fmt::format("node {} is neither a registered broker nor a voter that looks for damage", *node));
-  health::StorageReports reports;
-  for (auto& [id, report] : replies) {
-    if (node && id != *node) continue;
-    if (report)
-      reports[id] = *std::move(report);
-    else if (node || replies.size() == 1)
-      return std::unexpected(report.error());
-    else if (report.error().code == ErrorCode::kUnsupportedVersion)
-      session.warn(report.error().message);
-    else
-      session.failed(report.error());
-  }
-  if (reports.empty()) return fail(ErrorCode::kBrokerNotAvailable, "no node has returned a report");
-  return reports;
+  return reports_among(std::move(replies), node, session);
 }
 
 }  // namespace moldau::cli
