@@ -134,15 +134,27 @@ class ForwardSearch {
     return !cursor.is_closed && !scan_.page().first_dropped(cursor.partition);
   }
 
-  void fetch_round() {
+  // Takes the next cursors from the queue, and adds a part for each.
+  Cursors take_round(std::vector<RecordSource::Part>& parts) {
     Cursors round;
-    std::vector<RecordSource::Part> parts;
     for (; !queue_.empty() && round.size() < kMaxPartitionsPerRound; queue_.pop_front()) {
       Cursor& cursor = *queue_.front();
       if (!wants_more(cursor)) continue;
       round.push_back(&cursor);
       parts.push_back({cursor.partition, cursor.next, std::max(cursor.fetch_bytes, min_fetch_bytes_)});
     }
+    return round;
+  }
+
+  void close_at_end(Cursor& cursor, const Data& fetched) const {
+    // If a new leader reports a lower end than the old one did, the cursor stops at the lower one.
+    const int64_t readable = query_.read_committed ? fetched.last_stable_offset : fetched.high_watermark;
+    if (cursor.next >= std::min(*cursor.end, readable)) cursor.is_closed = true;
+  }
+
+  void fetch_round() {
+    std::vector<RecordSource::Part> parts;
+    const Cursors round = take_round(parts);
     if (round.empty()) return;
     const std::vector<Data> fetched = scan_.fetch(parts, max_wait_);
     Cursors stalled, out_of_range;
@@ -163,10 +175,7 @@ class ForwardSearch {
       bytes += std::ssize(batches);
       if (!first_with_bytes && !batches.empty()) first_with_bytes = &cursor;
       read_batches(cursor, fetched[i], batches);
-      // A new leader may report a lower end than the old one.
-      const int64_t readable =
-          query_.read_committed ? fetched[i].last_stable_offset : fetched[i].high_watermark;
-      if (cursor.next >= std::min(*cursor.end, readable)) cursor.is_closed = true;
+      close_at_end(cursor, fetched[i]);
       if (!wants_more(cursor)) continue;
       if (cursor.next == parts[i].offset) {
         stalled.push_back(&cursor);
