@@ -65,8 +65,8 @@ bool may_have_only_copy_on_missing_disk(const Reports& reports, const LogRanking
   // A log in a directory with another id was moved there, unless it is empty or committed records are missing everywhere.
   const bool misses_records = ranking.best && ends_below_high_watermark(reports, *ranking.best);
   const auto lacks_log = [&](const Replica& m) {
-    return !m.kept_log && (!m.log || m.has_status(ReportedLog::Status::kReplacement) ||
-                           m.log->end == Offset(0) || (misses_records && !m.lost_in_place));
+    return !m.kept_log && (!m.log || m.has_status(LogStatus::kReplacement) || m.log->end == Offset(0) ||
+                           (misses_records && !m.lost_in_place));
   };
   if (ranking.complete || !lacks_log(r)) return false;
   // If only a reassignment's new replicas have a log, wait: their copies are unfinished.
@@ -82,12 +82,10 @@ bool may_have_only_copy_on_missing_disk(const Reports& reports, const LogRanking
 // A committed record had min ISR copies. If one may be missing, and fewer present replicas can have lost it, an absent replica
 // has it. Otherwise the absent replica may have left the ISR long ago.
 bool is_record_with_absent_replica(const Reports& reports, const Replica& best) {
-  const int64_t members_with_known_end = reports.count([](const Replica& m) {
-    return m.member && m.log && (m.kept_log || m.has_status(ReportedLog::Status::kShort));
-  });
-  const int64_t may_have_lost_records = reports.count([](const Replica& m) {
-    return m.log && !(m.kept_log && m.has_status(ReportedLog::Status::kComplete));
-  });
+  const int64_t members_with_known_end = reports.count(
+      [](const Replica& m) { return m.member && m.log && (m.kept_log || m.has_status(LogStatus::kShort)); });
+  const int64_t may_have_lost_records = reports.count(
+      [](const Replica& m) { return m.log && !(m.kept_log && m.has_status(LogStatus::kComplete)); });
   return (ends_below_high_watermark(reports, best) || members_with_known_end <= reports.slack) &&
          may_have_lost_records < reports.min_isr;
 }
@@ -188,7 +186,7 @@ ElectionDecision last_resort(const Reports& reports, ElectionConsent consent, El
       return consent == ElectionConsent::kNone ? waiting : ElectionDecision{r.id, true};
   for (const auto* list : {&reports.replicas, &reports.not_compared})
     for (const Replica& r : *list) {
-      if (!r.active || !r.has_status(ReportedLog::Status::kReplacement)) continue;
+      if (!r.active || !r.has_status(LogStatus::kReplacement)) continue;
       if (consent == ElectionConsent::kRequested) return {r.id, true};
       if (waiting.awaited.empty()) return {.wait = ElectionWait::kMissingDisk, .awaited = {&r}};
     }

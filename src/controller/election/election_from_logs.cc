@@ -43,6 +43,14 @@ ReplicaList in_conflict_with(BrokerId winner, const PartitionRegistration& p,
   });
 }
 
+bool falls_short_of_winner(const ReplicaReport& r, const ElectionDecision& decision,
+                           const ReplicaList& in_conflict, const ElectionReports& reports) {
+  if (decision.unclean || r.id == decision.best) return false;
+  const ReportedLog& best = *reports.log_of(decision.best);
+  return in_conflict.contains(r.id) ||
+         (r.log && (reports.slack > 0 ? r.log->contradicts(best) : !r.log->keeps(best)));
+}
+
 // Without consent, the replicas in conflict keep their records. With consent, they may truncate them.
 void add_conflicts(const ReplicaList& in_conflict, bool consents, PartitionTarget& target) {
   const PartitionRegistration& p = target.partition;
@@ -78,14 +86,11 @@ bool elect_from_logs(const ControllerView& view, PartitionChanges& changes, cons
   const ReplicaList in_conflict =
       settles ? in_conflict_with(decision.best, partition(), reports) : ReplicaList();
   // A member that has another directory, or lacks committed records of the winner, must not win a later election.
-  evict(changes, topic, index, reports, [&](const ReplicaReport& r) {
-    if (!decision.elects()) return false;
-    if (r.log && !r.kept_log) return true;
-    if (!settles || decision.unclean || r.id == decision.best) return false;
-    const ReportedLog& best = *reports.log_of(decision.best);
-    return in_conflict.contains(r.id) ||
-           (r.log && (reports.slack > 0 ? r.log->contradicts(best) : !r.log->keeps(best)));
-  });
+  if (decision.elects()) {
+    evict(changes, topic, index, reports, [&](const ReplicaReport& r) {
+      return (r.log && !r.kept_log) || (settles && falls_short_of_winner(r, decision, in_conflict, reports));
+    });
+  }
 
   // Also without a winner: the selectors may find a leader now, if the partition has stopped comparing logs, or a broker has
   // stopped leaving.

@@ -36,7 +36,7 @@ ElectionPreview preview_unclean_election(const ControllerView& view, const Topic
     out.can_lead = replica.can_lead();
     out.log = replica.log;
     // For a replacement, the controller cannot know what the absent log holds.
-    if (!winner || !replica.log || replica.has_status(ReportedLog::Status::kReplacement)) continue;
+    if (!winner || !replica.log || replica.has_status(LogStatus::kReplacement)) continue;
     const ReportedLog& log = *replica.log;
     const Offset common = common_log_end(*winner, log);
     out.lost = log.end - common;

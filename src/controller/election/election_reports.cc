@@ -33,14 +33,14 @@ ReplicaReport report_of(const ControllerView& view, const TopicImage& topic, con
   r.fenced = broker->fenced;
   r.starting = broker->fenced && view.sessions.is_valid(id, broker->epoch, now);
   r.active = broker->is_active() && !view.sessions.is_leaving(id) && !is_passed_over(view, which, p, id);
-  r.kept_log = broker->has_online_dir(p.directory_of(id)) && !r.has_status(ReportedLog::Status::kReplacement);
+  r.kept_log = broker->has_online_dir(p.directory_of(id)) && !r.has_status(LogStatus::kReplacement);
   return r;
 }
 
 // With slack, a member other than the last leader may lag. Only other records at a committed offset refute it.
 bool is_refuted(const ReplicaReport& member, const ElectionReports& reports) {
   const bool may_lag = reports.slack > 0 && !member.last_leader;
-  return member.has_status(ReportedLog::Status::kReplacement) || reports.any([&](const ReplicaReport& other) {
+  return member.has_status(LogStatus::kReplacement) || reports.any([&](const ReplicaReport& other) {
     return other.member && other.support > member.support &&
            (may_lag ? member.log->contradicts(*other.log) : !member.log->keeps(*other.log));
   });
@@ -57,7 +57,7 @@ void compare_logs(ElectionReports& reports) {
     r.clean = r.clean && r.kept_log && !r.refuted;
     if (reports.slack > 0 && is_planted(PlantedBug::kCountsUncleanMember)) {
       r.clean = true;
-      r.log->status = ReportedLog::Status::kComplete;
+      r.log->status = LogStatus::kComplete;
     }
   }
 }

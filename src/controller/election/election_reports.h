@@ -37,7 +37,7 @@ struct ReplicaReport {
   bool refuted =
       false;  // a member without a log, or without committed records that a better supported member has
 
-  bool has_status(ReportedLog::Status status) const { return log && log->status == status; }
+  bool has_status(LogStatus status) const { return log && log->status == status; }
   // A log that was shortened, or moved to a new disk, may still be the best one.
   bool can_lead() const { return active && (kept_log || (log && log->end > Offset(0))); }
   // The report normally comes with the next heartbeat.

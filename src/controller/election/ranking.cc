@@ -39,8 +39,7 @@ const ReplicaReport* best_of(Replicas replicas) {
 // not behind slack + 1 clean members, or not behind the last leader.
 bool is_complete(const ReportedLog& log, const ElectionReports& reports, bool without_unverified) {
   const Replicas reached = reported_where(reports, [&](const ReplicaReport& r) {
-    return r.clean && !log.is_behind(*r.log) &&
-           (!without_unverified || r.has_status(ReportedLog::Status::kComplete));
+    return r.clean && !log.is_behind(*r.log) && (!without_unverified || r.has_status(LogStatus::kComplete));
   });
   const bool needs_one_less = reports.slack > 0 && is_planted(PlantedBug::kElectsWithSlackReports);
   return std::ssize(reached) + needs_one_less > reports.slack ||

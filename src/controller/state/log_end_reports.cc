@@ -10,8 +10,8 @@ namespace {
 
 constexpr size_t kMaxEpochsKept = 16;
 
-ReportedLog::Status status_of(const protocol::BrokerHeartbeatRequest::LogEnd& report) {
-  using enum ReportedLog::Status;
+LogStatus status_of(const protocol::BrokerHeartbeatRequest::LogEnd& report) {
+  using enum LogStatus;
   if (report.missing) return kReplacement;
   if (report.committed > report.log_end) return kShort;
   return report.unconfirmed ? kUnverified : kComplete;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "log/damage/log_status.h"
 
 namespace moldau {
 
@@ -12,12 +13,6 @@ struct ReportedLog {
     LeaderEpoch epoch;
     Offset start;
   };
-  enum class Status : uint8_t {
-    kComplete,     // it has everything that the replica has acknowledged
-    kUnverified,   // the replica has restarted, and no loss is known or excluded
-    kShort,        // it ends below a high watermark that the replica once had
-    kReplacement,  // it is absent or takes the place of an absent log, which may be on another disk
-  };
 
   Offset end{0};
   Offset committed{0};  // the highest high watermark that it knows; above `end` if it has lost records
@@ -25,7 +20,7 @@ struct ReportedLog {
   std::vector<Epoch> epochs = {};
   Offset start{0};
   int64_t uncommitted = 0;  // offsets at the end that the last leader is sure were never committed
-  Status status = Status::kComplete;
+  LogStatus status = LogStatus::kComplete;
 
   Offset defended() const { return std::min(committed, end); }  // the replica does not truncate below it
   LeaderEpoch last_epoch() const { return epochs.empty() ? kNoLeaderEpoch : epochs.back().epoch; }
