@@ -75,6 +75,16 @@ void ShardLoad::retry_later(const Error& error) {
   });
 }
 
+// For a batch that does not begin at next_. Compaction may have left a gap, or the offset is damaged: the checksum omits it,
+// and the hot tail is read unchecked. If the first batch of a read is refused, read_next() looks ahead or has the segment checked.
+bool ShardLoad::accepts_offset(const NextBatch& batch, const NextBatch& following, bool is_first,
+                               bool has_looked_ahead) {
+  if (batch.last_offset() < next_ || batch.header().base_offset() >= end_) return false;
+  if (following.whole() ? following.last_offset() <= batch.last_offset() : !is_first) return false;
+  looks_ahead_ = !following.whole() && !has_looked_ahead;
+  return !looks_ahead_;
+}
+
 Status ShardLoad::replay(const io::FileRange& range) {
   buffer_.resize(static_cast<size_t>(range.length));
   size_t filled = 0;
@@ -90,14 +100,9 @@ Status ShardLoad::replay(const io::FileRange& range) {
   const bool has_looked_ahead = std::exchange(looks_ahead_, false);
   BatchWalk walk(Bytes(reinterpret_cast<const uint8_t*>(buffer_.data()), filled));
   for (NextBatch batch = walk.next(); batch.whole(); batch = walk.next()) {
-    // The checksum omits the offset, and the hot tail is read unchecked. A read without progress has the segment checked.
-    if (batch.what == BatchFound::kBatch && batch.header().base_offset() != next_) {
-      const NextBatch following = BatchWalk(walk).next();
-      if (batch.last_offset() < next_ || batch.header().base_offset() >= end_) break;
-      if (following.whole() ? following.last_offset() <= batch.last_offset() : next_ != before) break;
-      looks_ahead_ = !following.whole() && !has_looked_ahead;
-      if (looks_ahead_) break;
-    }
+    const bool is_unexpected = batch.what == BatchFound::kBatch && batch.header().base_offset() != next_;
+    if (is_unexpected && !accepts_offset(batch, BatchWalk(walk).next(), next_ == before, has_looked_ahead))
+      break;
     if (batch.last_offset() >= before) TRY(replay_batch(batch));
     next_ = batch.last_offset() + int64_t{1};
     if (next_ >= end_) break;

@@ -27,6 +27,8 @@ class ShardLoad : public std::enable_shared_from_this<ShardLoad> {
   void read_next(const std::shared_ptr<ColdRead>& completed);
   void retry_later(const Error& error);
   Status replay(const io::FileRange& range);  // in the pool
+  bool accepts_offset(const NextBatch& batch, const NextBatch& following, bool is_first,
+                      bool has_looked_ahead);
   Status replay_batch(const NextBatch& stored);
   void replay_marker(const BatchHeader& batch, const RecordView& record);
   void finish(const Status& outcome);

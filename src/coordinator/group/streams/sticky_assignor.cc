@@ -173,20 +173,22 @@ class StickyPlanner {
     loads_.add_task(member);
   }
 
+  // Gives a free task to the member with the strongest claim that has room for it. A task above the quota uses up a spare.
+  void give_to_claimant(Slot& slot, Basis weakest, size_t quota, size_t& spare) {
+    for (const Claim& claim : slot.claims) {
+      if (!slot.holders.empty() || claim.basis > weakest) break;
+      const size_t tasks = loads_.tasks_of(claim.member);
+      if (tasks > quota || (tasks == quota && spare == 0)) continue;
+      if (tasks == quota) --spare;
+      give(slot, claim.member);
+    }
+  }
+
   void place_active_tasks() {
     const size_t quota = slots_.size() / out_.size();
     size_t spare = slots_.size() % out_.size();  // so many members get one task more
-    for (const Basis weakest : {Basis::kRunsIt, Basis::kHasOldState, Basis::kAwaitsActive}) {
-      for (Slot* slot : by_partition_) {
-        for (const Claim& claim : slot->claims) {
-          if (!slot->holders.empty() || claim.basis > weakest) break;
-          const size_t tasks = loads_.tasks_of(claim.member);
-          if (tasks > quota || (tasks == quota && spare == 0)) continue;
-          if (tasks == quota) --spare;
-          give(*slot, claim.member);
-        }
-      }
-    }
+    for (const Basis weakest : {Basis::kRunsIt, Basis::kHasOldState, Basis::kAwaitsActive})
+      for (Slot* slot : by_partition_) give_to_claimant(*slot, weakest, quota, spare);
     const bool balances =
         has_new_member_ || (has_idle_member_ && std::ranges::none_of(slots_, &Slot::is_orphan));
     for (Slot& slot : slots_) {
