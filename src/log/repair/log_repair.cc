@@ -16,6 +16,19 @@
 #include "record/batch_walk.h"
 
 namespace moldau {
+namespace {
+
+// Null if a fetched batch fits into the rest of the range, from `next` on, and between these leader epochs.
+const char* why_misplaced(const BatchFrame& frame, const DamagedRange& range, Offset next, LeaderEpoch lowest,
+                          std::optional<LeaderEpoch> highest) {
+  if (frame.base_offset < next || frame.last_offset >= range.end ||
+      frame.last_offset - range.segment > INT32_MAX)
+    return "a batch overlaps its neighbour";
+  const bool is_outside = frame.leader_epoch < lowest || (highest && frame.leader_epoch > *highest);
+  return frame.leader_epoch != kNoLeaderEpoch && is_outside ? "a leader epoch contradicts this log" : nullptr;
+}
+
+}  // namespace
 
 // One call of the functions below. It changes only closed and flushed segments. What a step will make stale is stored in the
 // manifest before that step, and cleared after it has been rebuilt.
@@ -38,6 +51,13 @@ class LogRepair {
     std::vector<EpochEntry> epochs;
     bool transactional = false;
     bool fetched = false;
+
+    void add(const NextBatch& batch, const BatchFrame& frame) {  // it follows `batches` in memory
+      if (frame.leader_epoch != kNoLeaderEpoch) epochs.push_back({frame.leader_epoch, frame.base_offset});
+      first = std::min(first, frame.base_offset), end = std::max(end, frame.next_offset());
+      batches = Bytes(batches.empty() ? batch.bytes.data() : batches.data(), batches.size() + batch.size);
+      if (frame.magic == kMagic2 && batch.header().is_transactional()) transactional = true;
+    }
   };
 
   std::optional<DamagedRange> next_range(Offset first, Offset end) const;
@@ -126,20 +146,10 @@ Result<LogRepair::Patch> LogRepair::select(const DamagedRange& range, Offset fir
     if (is_planted(PlantedBug::kRepairTakesOneBatch) && !patch.batches.empty()) break;
     if (!stored_crc_matches(batch.bytes)) return refuse("a checksum is wrong");
     if (frame->last_offset < patch.first && patch.batches.empty()) continue;
-    if (frame->base_offset < next || frame->last_offset >= range.end ||
-        frame->last_offset - range.segment > INT32_MAX)
-      return refuse("a batch overlaps its neighbour");
-    if (frame->leader_epoch != kNoLeaderEpoch) {
-      if (frame->leader_epoch < epoch || (highest && frame->leader_epoch > *highest))
-        return refuse("a leader epoch contradicts this log");
-      epoch = frame->leader_epoch;
-      patch.epochs.push_back({epoch, frame->base_offset});
-    }
+    if (const char* why = why_misplaced(*frame, range, next, epoch, highest)) return refuse(why);
+    patch.add(batch, *frame);
     next = frame->next_offset();
-    patch.first = std::min(patch.first, frame->base_offset), patch.end = std::max(patch.end, next);
-    patch.batches = Bytes(patch.batches.empty() ? batch.bytes.data() : patch.batches.data(),
-                          patch.batches.size() + batch.size);
-    if (frame->magic == kMagic2 && batch.header().is_transactional()) patch.transactional = true;
+    epoch = std::max(epoch, frame->leader_epoch);
   }
   return patch;
 }
