@@ -70,6 +70,21 @@ std::map<Offset, uint64_t> first_digests(const BatchHeader& batch) {
   return digests;
 }
 
+bool exceeds_high_watermark(const BatchHeader& header, const SourceLog& source) {
+  return header.base_offset() >= source.end || header.next_offset() > source.end;
+}
+
+// `next`: the end of the batch before. `is_first`: of its response.
+Status check_source_offsets(const BatchHeader& header, const SourceLog& source, Offset next, bool is_first) {
+  // No checksum covers the base offset, so the batch before may be the wrong one.
+  if (header.base_offset() < next || header.last_offset_delta() < 0)
+    return damaged_at(header.base_offset(), "its offsets do not follow those of the batch before");
+  // A later batch may lie beyond it: Kafka reads its high watermark before the records, so the next response may cover that one.
+  if (is_first && exceeds_high_watermark(header, source))
+    return damaged_at(header.base_offset(), "it lies beyond the high watermark");
+  return {};
+}
+
 }  // namespace
 
 Result<SourceBatches> read_source_batches(Buffer records, const SourceLog& source, Offset local_end,
@@ -88,13 +103,8 @@ Result<SourceBatches> read_source_batches(Buffer records, const SourceLog& sourc
     if (batch.what == BatchFound::kCorrupt && end == 0) return damaged_at(local_end, describe(batch));
     if (batch.what != BatchFound::kBatch) break;
     const BatchHeader header = batch.header();
-    // No checksum covers the base offset, so the batch before may be the wrong one.
-    if (header.base_offset() < next || header.last_offset_delta() < 0)
-      return damaged_at(header.base_offset(), "its offsets do not follow those of the batch before");
-    // Kafka reads its high watermark before the records, so the next response may cover this batch.
-    const bool is_beyond = header.base_offset() >= source.end || header.next_offset() > source.end;
-    if (is_beyond && end == 0) return damaged_at(header.base_offset(), "it lies beyond the high watermark");
-    if (is_beyond || header.last_offset() - first_fresh > INT32_MAX / 2) break;
+    TRY(check_source_offsets(header, source, next, end == 0));
+    if (exceeds_high_watermark(header, source) || header.last_offset() - first_fresh > INT32_MAX / 2) break;
     if (header.base_offset() < local_end) {
       found.overlap = records.slice(end, batch.size);
       begin = walk.position();
