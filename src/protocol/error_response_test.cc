@@ -31,6 +31,19 @@ T echoed_value() {
     return {};
 }
 
+void set_echoed_value(const FieldInfo& field, void* at) {
+  with_scalar(field.type, [&]<class T>(T* /*type*/) {
+    const auto set = [&]<class Value>(const Value& value) {
+      if (field.is(FieldInfo::kOptional))
+        as<std::optional<Value>>(at) = value;
+      else
+        as<Value>(at) = value;
+    };
+    if (!field.is(FieldInfo::kArray)) return set(echoed_value<T>());
+    if constexpr (kStandsInArray<T>) set(std::vector<T>(2, echoed_value<T>()));
+  });
+}
+
 // Gives every array of the version two elements, and every name, id and number a known value.
 void name_two_of_everything(const StructInfo& info, void* structure, int16_t version) {
   for (const FieldInfo& field : info.all()) {
@@ -38,16 +51,7 @@ void name_two_of_everything(const StructInfo& info, void* structure, int16_t ver
     void* at = member(structure, field);
     const bool optional = field.is(FieldInfo::kOptional);
     if (field.type != FieldType::kStruct) {
-      with_scalar(field.type, [&]<class T>(T* /*type*/) {
-        const auto set = [&]<class Value>(const Value& value) {
-          if (optional)
-            as<std::optional<Value>>(at) = value;
-          else
-            as<Value>(at) = value;
-        };
-        if (!field.is(FieldInfo::kArray)) return set(echoed_value<T>());
-        if constexpr (kStandsInArray<T>) set(std::vector<T>(2, echoed_value<T>()));
-      });
+      set_echoed_value(field, at);
     } else if (field.is(FieldInfo::kArray)) {
       const ContainerOps& ops = field.structure->ops;
       auto* first = static_cast<uint8_t*>(ops.resize(optional ? ops.emplace_vector(at) : at, 2));
