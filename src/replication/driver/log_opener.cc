@@ -213,20 +213,25 @@ void LogOpener::prefer(const LogName& name, size_t root) {
 
 // ---- directories that are in the way
 
+void LogOpener::place_cleared(Step& step, const std::vector<TopicPartition>& ids,
+                              const std::set<TopicPartition>& failed) {
+  std::vector<TopicPartition> cleared;
+  for (const TopicPartition& id : ids) {
+    replicas_.set(id, LogState::kOffline);
+    if (!failed.contains(id) || !replicas_.assigned(id)) cleared.push_back(id);
+  }
+  if (!replicas_.is_closing()) place(step, cleared);
+  for (const TopicPartition& id : ids)
+    if (replicas_.table().state(id) != LogState::kOpening) awaiting_.erase(id);
+  if (step.is_over()) start_background();
+  parts_.host.retry_offline(Retry::kLater);
+}
+
 // The replicas are placed again together, because their creations share the writes of the checkpoint files.
 void LogOpener::clear_names(Step& step, const std::vector<TopicPartition>& ids) {
   const auto failed = std::make_shared<std::set<TopicPartition>>();
   const StepHold clearing = replicas_.begin_step([this, hold = step.hold(), ids, failed](Step&) mutable {
-    std::vector<TopicPartition> cleared;
-    for (const TopicPartition& id : ids) {
-      replicas_.set(id, LogState::kOffline);
-      if (!failed->contains(id) || !replicas_.assigned(id)) cleared.push_back(id);
-    }
-    if (!replicas_.is_closing()) place(*hold, cleared);
-    for (const TopicPartition& id : ids)
-      if (replicas_.table().state(id) != LogState::kOpening) awaiting_.erase(id);
-    if (hold->is_over()) start_background();
-    parts_.host.retry_offline(Retry::kLater);
+    place_cleared(*hold, ids, *failed);
     hold.release();
   });
   for (const TopicPartition& id : ids) {

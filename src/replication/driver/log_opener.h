@@ -80,6 +80,8 @@ class LogOpener {
   LogName name_of(const TopicPartition& id) const;
   LogOpen how_to_open(const std::string& topic);
   void keep_missing(const TopicPartition& id, HostedLog where);
+  void place_cleared(Step& step, const std::vector<TopicPartition>& ids,
+                     const std::set<TopicPartition>& failed);
   void clear_names(Step& step, const std::vector<TopicPartition>& ids);
   void set_aside(const LogName& name, const FoundLogs::Entry& entry, std::string_view why,
                  LogRemover::Renamed done);

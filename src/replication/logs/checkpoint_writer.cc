@@ -7,6 +7,15 @@
 #include "replication/logs/lane_survey.h"
 
 namespace moldau {
+namespace {
+
+// `content` has a key for each kind of file that the round writes.
+void put_entry(Checkpoints::Content& content, CheckpointKind kind, const LogName& name,
+               std::optional<Offset> offset) {
+  if (offset && content.contains(kind)) content[kind][name] = *offset;
+}
+
+}  // namespace
 
 void CheckpointWriter::stop() {
   running_ = false;
@@ -89,6 +98,18 @@ std::vector<std::vector<CheckpointWriter::Watermark>> CheckpointWriter::baseline
   return out;
 }
 
+// False if the partition is not hosted, or a file has no entry for it yet.
+bool CheckpointWriter::add_change(const Watermark& now, std::vector<OffsetCheckpoint>& changes) const {
+  const HostedLog* hosted = p_.replicas.hosted(now.id);
+  if (!hosted) return false;
+  const LogName name(hosted->topic, now.id.partition);
+  for (const size_t root : roots_of(now.id, *hosted)) {
+    if (!p_.files.find(root, CheckpointKind::kHighWatermark, name)) return false;
+    changes[root][name] = now.offset;
+  }
+  return true;
+}
+
 // By root. nullopt: more than offsets has changed, a lane is stalled, or a partition waits for the round.
 std::optional<std::vector<OffsetCheckpoint>> CheckpointWriter::changes_since_baseline(
     const LaneWatermarks& lanes) const {
@@ -102,17 +123,10 @@ std::optional<std::vector<OffsetCheckpoint>> CheckpointWriter::changes_since_bas
     for (size_t i = 0; i < before.size(); ++i) {
       const Watermark& now = lanes[lane]->all[i];
       if (now.id != before[i].id) return std::nullopt;
-      if (now.offset == before[i].offset) continue;
-      const HostedLog* hosted = p_.replicas.hosted(now.id);
-      if (!hosted) return std::nullopt;
-      const LogName name(hosted->topic, now.id.partition);
-      for (const size_t root : roots_of(now.id, *hosted)) {
-        if (!p_.files.find(root, CheckpointKind::kHighWatermark, name)) return std::nullopt;
-        changes[root][name] = now.offset;
-      }
+      if (now.offset != before[i].offset && !add_change(now, changes)) return std::nullopt;
     }
   }
-  // Checkpoints::forget() removes the entry of a log that is created again.
+  // If a log was created again, Checkpoints::forget() has removed its entry, and the counts differ.
   for (size_t root = 0; root < roots_.size(); ++root)
     entries += p_.files.of(root, CheckpointKind::kHighWatermark).size();
   if (entries != partitions || p_.replicas.count(LogState::kHosted) != partitions) return std::nullopt;
@@ -149,6 +163,26 @@ std::vector<size_t> CheckpointWriter::roots_of(const TopicPartition& id, const H
   return target ? std::vector{log.place.root, *target} : std::vector{log.place.root};
 }
 
+// The entries that no lane has reported: those of logs that are not open, and those of stalled lanes.
+std::vector<Checkpoints::Content> CheckpointWriter::kept_contents(const Round& round,
+                                                                  const LaneOffsets& lanes) const {
+  std::vector<Checkpoints::Content> out(roots_.size());
+  for (size_t root = 0; root < out.size(); ++root) {
+    for (const CheckpointKind kind : round.kinds) out[root].try_emplace(kind);
+    for (const auto& [name, offset] : p_.unchecked_high_watermarks(root))
+      put_entry(out[root], CheckpointKind::kHighWatermark, name, offset);
+  }
+  for (const auto& [id, replica] : p_.replicas.all()) {
+    const HostedLog& log = replica.log;
+    if (replica.state != LogState::kHosted || lanes[log.lane]) continue;
+    const LogName name(log.topic, id.partition);
+    for (const size_t root : roots_of(id, log))
+      for (const CheckpointKind kind : round.kinds)
+        put_entry(out[root], kind, name, p_.files.find(root, kind, name));
+  }
+  return out;
+}
+
 // Also fills in the partitions that wait for the round.
 std::vector<Checkpoints::Content> CheckpointWriter::contents(Round& round, LaneOffsets lanes) const {
   std::vector<Offsets> all;
@@ -156,36 +190,21 @@ std::vector<Checkpoints::Content> CheckpointWriter::contents(Round& round, LaneO
     round.complete = round.complete && lane;
     if (lane) std::ranges::move(*lane, std::back_inserter(all));
   }
-  // A partition that waits needs all its files.
+  // If a partition waits for this round, every kind of file is written, because it needs all its offsets stored.
   if (std::ranges::any_of(all, [](const Offsets& offsets) { return offsets.now.request != 0; }))
     round.kinds.insert(std::begin(Checkpoints::kKinds), std::end(Checkpoints::kKinds));
-  std::vector<Checkpoints::Content> out(roots_.size());
-  const auto put = [&](size_t root, CheckpointKind kind, const LogName& name, std::optional<Offset> offset) {
-    if (offset && round.kinds.contains(kind)) out[root][kind][name] = *offset;
-  };
-  for (size_t root = 0; root < out.size(); ++root) {
-    for (const CheckpointKind kind : round.kinds) out[root].try_emplace(kind);
-    for (const auto& [name, offset] : p_.unchecked_high_watermarks(root))
-      put(root, CheckpointKind::kHighWatermark, name, offset);
-  }
-  for (const auto& [id, replica] : p_.replicas.all()) {
-    const HostedLog& log = replica.log;
-    if (replica.state != LogState::kHosted || lanes[log.lane]) continue;
-    const LogName name(log.topic, id.partition);
-    for (const size_t root : roots_of(id, log))
-      for (const CheckpointKind kind : round.kinds) put(root, kind, name, p_.files.find(root, kind, name));
-  }
+  std::vector<Checkpoints::Content> out = kept_contents(round, lanes);
   for (Offsets& offsets : all) {
     const HostedLog* hosted = p_.replicas.hosted(offsets.id);
     if (!hosted) continue;
     const LogName name(hosted->topic, offsets.id.partition);
     offsets.roots = roots_of(offsets.id, *hosted);
     for (const size_t root : offsets.roots) {
-      put(root, CheckpointKind::kRecoveryPoint, name, offsets.now.recovery_point);
-      put(root, CheckpointKind::kHighWatermark, name, offsets.now.high_watermark);
+      put_entry(out[root], CheckpointKind::kRecoveryPoint, name, offsets.now.recovery_point);
+      put_entry(out[root], CheckpointKind::kHighWatermark, name, offsets.now.high_watermark);
       if (offsets.now.log_start > Offset(0) || offsets.now.tiered)
-        put(root, CheckpointKind::kLogStart, name, offsets.now.log_start);
-      put(root, CheckpointKind::kCleaner, name, offsets.now.cleaned);
+        put_entry(out[root], CheckpointKind::kLogStart, name, offsets.now.log_start);
+      put_entry(out[root], CheckpointKind::kCleaner, name, offsets.now.cleaned);
     }
     if (offsets.now.request != 0 && !p_.unreported.contains(offsets.id))
       round.waiting.push_back(std::move(offsets));

@@ -86,7 +86,9 @@ class CheckpointWriter {
   void write_roots(const std::shared_ptr<Round>& round, const WriteRoot& write);
   bool has_extra_entries() const;
   std::vector<std::vector<Watermark>> baseline_of(const LaneOffsets& lanes) const;
+  bool add_change(const Watermark& now, std::vector<OffsetCheckpoint>& changes) const;
   std::optional<std::vector<OffsetCheckpoint>> changes_since_baseline(const LaneWatermarks& lanes) const;
+  std::vector<Checkpoints::Content> kept_contents(const Round& round, const LaneOffsets& lanes) const;
   std::vector<Checkpoints::Content> contents(Round& round, LaneOffsets lanes) const;
   std::vector<size_t> roots_of(const TopicPartition& id, const HostedLog& log) const;
   void on_written(Round& round, size_t root, Checkpoints::Written written);

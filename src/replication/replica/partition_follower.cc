@@ -388,23 +388,23 @@ void PartitionFollower::truncate(LeaderEpoch epoch, Offset to, TruncatedBatches 
   auto replayed = [this, is_wanted, epoch, to, batches, end = log().log_end(),
                    done = std::move(done)](Result<std::string> producers) mutable {
     if (!is_wanted()) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    owner_.when_open(
-        [this, epoch, to, batches, end, producers = std::move(producers), done = std::move(done)]() mutable {
-          if (!role_.follows(epoch) || log().log_end() != end || !cuts_remote_part(log(), to))
-            return durable_position(epoch, std::move(done));
-          if (!producers && producers.error().code != ErrorCode::kCorruptMessage)
-            return postpone_restart(producers.error().message, std::move(done));
-          if (!producers) {
-            // An open transaction would be forgotten, and its abort would not be indexed.
-            host_.logger.warn(
-                "replication",
-                fmt::format("{}: cannot rebuild the producer state: {}; continuing like a new replica",
-                            owner_.name(), producers.error().message));
-            return cut(restart_at(log().log_start(), batches), std::move(done));
-          }
-          cut(restart_with({to, log().log_start(), log().leader_epochs(), *std::move(producers)}, batches),
-              std::move(done));
-        });
+    auto restart = [this, epoch, to, batches, end, producers = std::move(producers)](Done then) mutable {
+      if (log().log_end() != end || !cuts_remote_part(log(), to))
+        return durable_position(epoch, std::move(then));
+      if (!producers && producers.error().code != ErrorCode::kCorruptMessage)
+        return postpone_restart(producers.error().message, std::move(then));
+      if (!producers) {
+        // An open transaction would be forgotten, and its abort would not be indexed.
+        host_.logger.warn(
+            "replication",
+            fmt::format("{}: cannot rebuild the producer state: {}; continuing like a new replica",
+                        owner_.name(), producers.error().message));
+        return cut(restart_at(log().log_start(), batches), std::move(then));
+      }
+      cut(restart_with({to, log().log_start(), log().leader_epochs(), *std::move(producers)}, batches),
+          std::move(then));
+    };
+    owner_.when_open(resume(epoch, std::move(done), std::move(restart)));
   };
   const ports::RemoteRange below{owner_.identity().id, owner_.epoch_starts(), log().log_start(), to};
   std::make_shared<RemoteReplay>(host_, below, is_wanted, std::move(replayed))->start();
