@@ -75,6 +75,30 @@ std::unexpected<Error> undecryptable_block(const std::string& text) {
   return undecryptable_key(key.get());
 }
 
+// Skips a block of an unknown kind, and a key that is not wanted.
+Status read_pem_block(const PemBlock& block, const StoreAccess& access, StoreContent& content,
+                      PrivateKey& key) {
+  const Bio in(BIO_new_mem_buf(block.text.data(), static_cast<int>(block.text.size())));
+  if (!in) return invalid_config(take_openssl_error());
+  if (block.label == "CERTIFICATE" || block.label == "X509 CERTIFICATE" ||
+      block.label == "TRUSTED CERTIFICATE") {
+    // The last form may list uses for which the certificate must not be trusted.
+    const auto read = block.label.starts_with("TRUSTED") ? PEM_read_bio_X509_AUX : PEM_read_bio_X509;
+    if (!content.trusted.emplace_back(read(in.get(), nullptr, give_password, nullptr)))
+      return invalid_config("a certificate cannot be read: " + take_openssl_error());
+  } else if (block.label == "X509 CRL") {
+    if (!content.revocations.emplace_back(PEM_read_bio_X509_CRL(in.get(), nullptr, give_password, nullptr)))
+      return invalid_config("a revocation list cannot be read: " + take_openssl_error());
+  } else if (block.label.ends_with("PRIVATE KEY") && access.wants_keys) {
+    if (key) return invalid_config("there is more than one private key");
+    std::optional<std::string> password = access.key_password;
+    key.reset(PEM_read_bio_PrivateKey(in.get(), nullptr, give_password, &password));
+    if (!key && block.text.contains("ENCRYPTED")) return undecryptable_block(block.text);
+    if (!key) return invalid_config("the private key cannot be read: " + take_openssl_error());
+  }
+  return {};
+}
+
 }  // namespace
 
 std::unexpected<Error> undecryptable_key(const X509_SIG* key) {
@@ -96,26 +120,7 @@ Result<StoreContent> parse_pem(std::string_view text, const StoreAccess& access)
   TRY_ASSIGN(const std::vector<PemBlock> blocks, split_pem(text));
   StoreContent content;
   PrivateKey key;
-  for (const PemBlock& block : blocks) {
-    const Bio in(BIO_new_mem_buf(block.text.data(), static_cast<int>(block.text.size())));
-    if (!in) return invalid_config(take_openssl_error());
-    if (block.label == "CERTIFICATE" || block.label == "X509 CERTIFICATE" ||
-        block.label == "TRUSTED CERTIFICATE") {
-      // The last form may list uses for which the certificate must not be trusted.
-      const auto read = block.label.starts_with("TRUSTED") ? PEM_read_bio_X509_AUX : PEM_read_bio_X509;
-      if (!content.trusted.emplace_back(read(in.get(), nullptr, give_password, nullptr)))
-        return invalid_config("a certificate cannot be read: " + take_openssl_error());
-    } else if (block.label == "X509 CRL") {
-      if (!content.revocations.emplace_back(PEM_read_bio_X509_CRL(in.get(), nullptr, give_password, nullptr)))
-        return invalid_config("a revocation list cannot be read: " + take_openssl_error());
-    } else if (block.label.ends_with("PRIVATE KEY") && access.wants_keys) {
-      if (key) return invalid_config("there is more than one private key");
-      std::optional<std::string> password = access.key_password;
-      key.reset(PEM_read_bio_PrivateKey(in.get(), nullptr, give_password, &password));
-      if (!key && block.text.contains("ENCRYPTED")) return undecryptable_block(block.text);
-      if (!key) return invalid_config("the private key cannot be read: " + take_openssl_error());
-    }
-  }
+  for (const PemBlock& block : blocks) TRY(read_pem_block(block, access, content, key));
   if (content.trusted.empty()) return invalid_config("there is no PEM certificate");
   if (key) content.keys.push_back({std::move(key), std::exchange(content.trusted, {})});
   return content;

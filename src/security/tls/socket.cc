@@ -100,6 +100,25 @@ io::IoResult<size_t> Socket::decrypt(Bytes& in, MutableBytes into) {
   return count;
 }
 
+// Decrypts `in` into `part`, and returns the count. `space` is the size of this part and the later ones. An error goes to failure_.
+size_t Socket::read_part(MutableBytes part, size_t space, Bytes& in, bool& may_receive) {
+  size_t total = 0;
+  while (!part.empty() && !failure_) {
+    if (in.empty() && !session_->has_plain_text()) {
+      if (!std::exchange(may_receive, false)) break;
+      const auto received = receive(space - total);
+      if (!received) failure_ = received.error();
+      in = received.value_or(Bytes());
+    } else if (const auto count = decrypt(in, part)) {
+      part = part.subspan(*count);
+      total += *count;
+    } else {
+      failure_ = count.error();
+    }
+  }
+  return total;
+}
+
 io::IoResult<size_t> Socket::read_some(std::span<const MutableBytes> into) {
   if (failure_) return std::unexpected(*failure_);
   if (!session_) return 0;
@@ -107,21 +126,10 @@ io::IoResult<size_t> Socket::read_some(std::span<const MutableBytes> into) {
   Bytes in = as_bytes(unread_);
   size_t total = 0;
   bool may_receive = true;  // once for each call
-  for (MutableBytes part : into) {
-    while (!part.empty() && !failure_) {
-      if (in.empty() && !session_->has_plain_text()) {
-        if (!std::exchange(may_receive, false)) break;
-        const auto received = receive(space - total);
-        if (!received) failure_ = received.error();
-        in = received.value_or(Bytes());
-      } else if (const auto count = decrypt(in, part)) {
-        part = part.subspan(*count);
-        total += *count;
-      } else {
-        failure_ = count.error();
-      }
-    }
-    if (!part.empty()) break;
+  for (const MutableBytes part : into) {
+    const size_t filled = read_part(part, space - total, in, may_receive);
+    total += filled;
+    if (filled < part.size()) break;
   }
   assign_exactly(unread_, in);
   if (!unsent_.empty() && unreported_ == 0) static_cast<void>(resume_write(0).has_value());  // an alert

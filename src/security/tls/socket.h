@@ -40,6 +40,7 @@ class Socket final : public io::Socket {
 
  private:
   void on_handshake(io::IoResult<Established> result);
+  size_t read_part(MutableBytes part, size_t space, Bytes& in, bool& may_receive);
   io::IoResult<size_t> decrypt(Bytes& in, MutableBytes into);
   io::IoResult<Bytes> receive(size_t wanted);
   io::IoResult<size_t> send_records(std::string& records, size_t plain_bytes);
