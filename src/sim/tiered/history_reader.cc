@@ -93,6 +93,24 @@ int64_t HistoryReader::check_fetch(const protocol::FetchResponse::PartitionData&
   return request_.offset;
 }
 
+void HistoryReader::check_visibility(const ShadowBatch& batch, bool is_visible) {
+  const bool aborted = ledger().ends_in_abort(batch);
+  if (aborted && request_.is_remote) clients_.rare.met("tier: an aborted batch was skipped");
+  if (aborted == is_visible)
+    violate("aborted read", fmt::format("the batch at {} is {}", batch.base, aborted ? "visible" : "hidden"));
+}
+
+// A damaged batch is allowed only if the simulator struck it on this broker after the request was sent.
+void HistoryReader::check_damaged_batch(int64_t offset) {
+  const auto hits_batch = [&](const PartitionLedger::Strike& strike) {
+    return strike.broker == request_.broker && strike.first <= offset && offset <= strike.last;
+  };
+  if (std::ranges::any_of(std::span(ledger().strikes()).subspan(request_.strikes), hits_batch))
+    allow(clients_.rare, Allowance::kHotTail);
+  else
+    violate("remote read", fmt::format("the batch at {} is damaged", offset));
+}
+
 int64_t HistoryReader::check_batches(const protocol::FetchResponse::PartitionData& fetched) {
   std::set<int64_t> visible;
   int64_t end = request_.offset, offset = request_.offset;
@@ -108,22 +126,9 @@ int64_t HistoryReader::check_batches(const protocol::FetchResponse::PartitionDat
         expected->crc != batch.crc)
       violate("remote read", fmt::format("the batch at {} of epoch {} is not the next committed one",
                                          batch.base, batch.epoch));
-    if (!request_.committed_only || batch.control) continue;
-    const bool aborted = ledger().ends_in_abort(batch);
-    if (aborted && request_.is_remote) clients_.rare.met("tier: an aborted batch was skipped");
-    if (aborted == visible.contains(batch.last))
-      violate("aborted read",
-              fmt::format("the batch at {} is {}", batch.base, aborted ? "visible" : "hidden"));
+    if (request_.committed_only && !batch.control) check_visibility(batch, visible.contains(batch.last));
   }
-  if (walk.next().what == BatchFound::kCorrupt) {
-    const auto hits_batch = [&](const PartitionLedger::Strike& strike) {
-      return strike.broker == request_.broker && strike.first <= offset && offset <= strike.last;
-    };
-    if (std::ranges::any_of(std::span(ledger().strikes()).subspan(request_.strikes), hits_batch))
-      allow(clients_.rare, Allowance::kHotTail);
-    else
-      violate("remote read", fmt::format("the batch at {} is damaged", offset));
-  }
+  if (walk.next().what == BatchFound::kCorrupt) check_damaged_batch(offset);
   if (request_.is_remote && end > request_.offset) clients_.rare.met("tier: a remote fetch");
   return end;
 }

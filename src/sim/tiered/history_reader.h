@@ -53,6 +53,8 @@ class HistoryReader {
   // These two return the next offset to read.
   int64_t check_fetch(const protocol::FetchResponse::PartitionData& fetched);
   int64_t check_batches(const protocol::FetchResponse::PartitionData& fetched);
+  void check_visibility(const ShadowBatch& batch, bool is_visible);
+  void check_damaged_batch(int64_t offset);
   void check_search(WallMs timestamp, int64_t found);
   const PartitionLedger& ledger() const { return invariants_.partitions().at(request_.id); }
   bool is_comparable() const;
