@@ -75,15 +75,21 @@ void SegmentSweeper::plan(const NamedPartition& partition, const SegmentTable& t
       replaced.push_back(segment.id);
       progress.replacements_repeated = replacements.empty();
     }
-    if (progress.passes == 2) {
-      if (progress.replacements_repeated) change(segment, SegmentState::kDeleteFinished);
-    } else if (progress.due > now) {
-      alarm_.at(std::max(progress.due, now + parts_.sweep_pause()));
-    } else if (queued_.size() < limit) {
-      queued_.push_back({partition, segment});
-    }
+    if (progress.passes != 2) return queue_when_due(partition, segment, progress.due, now, limit);
+    if (progress.replacements_repeated) change(segment, SegmentState::kDeleteFinished);
   });
-  if (changes.empty()) return;
+  if (!changes.empty()) write_changes(partition, sweep, std::move(changes), replaced);
+}
+
+void SegmentSweeper::queue_when_due(const NamedPartition& partition, const RemoteSegment& segment,
+                                    Instant due, Instant now, size_t limit) {
+  if (due > now) return alarm_.at(std::max(due, now + parts_.sweep_pause()));
+  if (queued_.size() < limit) queued_.push_back({partition, segment});
+}
+
+// `replaced`: the segments whose replacements are among the changes.
+void SegmentSweeper::write_changes(const NamedPartition& partition, Sweep& sweep,
+                                   std::vector<RemoteSegment> changes, const std::vector<Uuid>& replaced) {
   sweep.writing = true;
   tables_.write(partition, std::move(changes), [this, &sweep, replaced](const Status& written) {
     if (written)

@@ -47,6 +47,10 @@ class SegmentSweeper {
   bool is_mine(const TopicPartition& partition, const RemoteSegment& segment) const;
   void plan();
   void plan(const NamedPartition& partition, const SegmentTable& table, Sweep& sweep);
+  void queue_when_due(const NamedPartition& partition, const RemoteSegment& segment, Instant due, Instant now,
+                      size_t limit);
+  void write_changes(const NamedPartition& partition, Sweep& sweep, std::vector<RemoteSegment> changes,
+                     const std::vector<Uuid>& replaced);
   void start_deletions();
   void delete_object(std::list<Deletion>::iterator deletion, ObjectKind kind);
   void on_deleted(std::list<Deletion>::iterator deletion, const ports::StoreStatus& status);

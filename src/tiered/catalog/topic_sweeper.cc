@@ -91,32 +91,36 @@ void TopicSweeper::run() {
   }
 }
 
-void TopicSweeper::step(const Uuid& id, Removal& removal) {
+// `age`: of the removal.
+TopicSweeper::Remains TopicSweeper::remains_of(const Uuid& id, Duration age) const {
   constexpr size_t kMaxMarks = 2000;
-  const Duration age = parts_.now() - removal.began;
-  std::string name;  // stays empty if the topic has no segment left
-  size_t unmarked = 0, taken = 0;
-  Marks marks;
+  Remains left;
+  size_t taken = 0;
   tables_.state().tables().for_each_from(
       TopicPartition{id, PartitionId(0)}, [&](const TopicPartition& partition, const NamedTable& named) {
         if (partition.topic_id != id) return false;
-        name = named.topic;
-        // The shard's leader goes first. It may be Apache Kafka, or lack the proof.
+        left.name = named.topic;
+        // Other brokers wait two intervals for the shard's leader. It never marks if it is Apache Kafka, or lacks the proof.
         const bool is_mine = tables_.is_loaded(partition) &&
                              (topic_.leaders()[*topic_.shard_of(partition)].id == parts_.self ||
                               age > 2 * parts_.options.task_interval);
         named.table.for_each([&](const RemoteSegment& segment) {
           if (segment.state == SegmentState::kDeleteStarted) return;
-          ++unmarked;
+          ++left.unmarked;
           if (!is_mine || taken == kMaxMarks) return;
           ++taken;
-          if (marks.empty() || marks.back().first.id != partition)
-            marks.emplace_back().first = {name, partition};
-          marks.back().second.emplace_back(segment).state = SegmentState::kDeleteStarted;
+          if (left.marks.empty() || left.marks.back().first.id != partition)
+            left.marks.emplace_back().first = {left.name, partition};
+          left.marks.back().second.emplace_back(segment).state = SegmentState::kDeleteStarted;
         });
         return true;
       });
+  return left;
+}
 
+void TopicSweeper::step(const Uuid& id, Removal& removal) {
+  const Duration age = parts_.now() - removal.began;
+  auto [name, unmarked, marks] = remains_of(id, age);
   const bool is_late = age > parts_.late_write_window();
   if (!has_vanished(id)) {
     const auto known = known_.find(id);

@@ -32,11 +32,17 @@ class TopicSweeper {
     io::Lifetime lifetime{};
   };
   using Marks = std::vector<std::pair<NamedPartition, std::vector<RemoteSegment>>>;
+  struct Remains {        // of a topic in the catalog
+    std::string name;     // empty if the topic has no segment left
+    size_t unmarked = 0;  // segments whose deletion has not started
+    Marks marks;          // for those of them that this broker marks next
+  };
 
   void remember(const TopicImage& topic);
   bool has_vanished(const Uuid& id) const;
   void begin(const Uuid& id);
   void run();
+  Remains remains_of(const Uuid& id, Duration age) const;
   void step(const Uuid& id, Removal& removal);
   // Runs `next` if the controller does not know the topic.
   void confirm(const Uuid& id, Removal& removal, io::Task next);

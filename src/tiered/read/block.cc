@@ -123,6 +123,24 @@ class BlockBytes {
   int64_t window_position_ = 0;
 };
 
+bool improves_answer(const TimeScan& scan, const ports::OffsetAnswer& found, WallMs timestamp) {
+  return found.offset < Offset(0) ? timestamp >= scan.timestamp : scan.largest && timestamp > found.timestamp;
+}
+
+// False if the records cannot be read.
+bool scan_batch_times(RecordReader& reader, Bytes batch, const BatchFrame& frame, const TimeScan& scan,
+                      ports::OffsetAnswer& found) {
+  const auto visit = [&](const RecordSummary& record) {
+    if (record.offset >= scan.from && record.offset < scan.below &&
+        improves_answer(scan, found, record.timestamp))
+      found = {ErrorCode::kNone, record.timestamp, record.offset, frame.leader_epoch};
+    return Visit::kNext;
+  };
+  const auto outcome = frame.magic == kMagic2 ? reader.scan(BatchHeader(batch.data()), visit)
+                                              : reader.for_each_stored(batch, visit);
+  return outcome.ok();
+}
+
 }  // namespace
 
 BlockCheck check_block(const RemoteSegment& segment, const BlockStart& start, std::string bytes,
@@ -192,11 +210,6 @@ std::optional<TimeScanned> scan_block(io::FileSystem& files, const Block& block,
   BlockBytes bytes(block);
   if (!bytes.open(files)) return std::nullopt;
   TimeScanned scanned;
-  ports::OffsetAnswer& found = scanned.found;
-  const auto improves = [&](WallMs timestamp) {
-    return found.offset < Offset(0) ? timestamp >= scan.timestamp
-                                    : scan.largest && timestamp > found.timestamp;
-  };
   RecordReader reader(RecordLimits::stored());
   for (int64_t position = 0; position < block.size;) {
     const auto frame = bytes.frame_at(position);
@@ -205,17 +218,11 @@ std::optional<TimeScanned> scan_block(io::FileSystem& files, const Block& block,
       scanned.mark_is_wrong = frame->max_timestamp != scan.mark->timestamp;
       scan.mark.reset();
     }
-    if (frame->last_offset >= scan.from && improves(frame->max_timestamp)) {
+    if (frame->last_offset >= scan.from && improves_answer(scan, scanned.found, frame->max_timestamp)) {
       const Bytes batch = bytes.at(position, frame->size);
       if (std::ssize(batch) != frame->size) return std::nullopt;
-      const auto visit = [&](const RecordSummary& record) {
-        if (record.offset >= scan.from && record.offset < scan.below && improves(record.timestamp))
-          found = {ErrorCode::kNone, record.timestamp, record.offset, frame->leader_epoch};
-        return Visit::kNext;
-      };
-      const auto outcome = frame->magic == kMagic2 ? reader.scan(BatchHeader(batch.data()), visit)
-                                                   : reader.for_each_stored(batch, visit);
-      if (!outcome.ok()) return TimeScanned{{.error = ErrorCode::kKafkaStorageError}};
+      if (!scan_batch_times(reader, batch, *frame, scan, scanned.found))
+        return TimeScanned{{.error = ErrorCode::kKafkaStorageError}};
     }
     position += frame->size;
   }

@@ -111,6 +111,21 @@ Offset RemoteView::next_segment_start(Offset offset) const {
   return next;
 }
 
+// Adds the aborts that the segment has in [from, below). True if every transaction of `records` has ended by then.
+// A segment without aborts is read only if `wants_snapshot`, and the search goes on if that read fails.
+RemoteView::Lookup<bool> RemoteView::add_aborted_in(const RemoteSegment& segment, Offset from, Offset below,
+                                                    bool wants_snapshot, ports::RemoteRecords& records) {
+  if (segment.txn_index_empty && !wants_snapshot) return false;
+  const Lookup<IndexSummary*> summary = segments_.summary(partition_, segment, true);
+  if (!summary && segment.txn_index_empty) return false;
+  if (!summary) return std::unexpected(summary.error());
+  const std::vector<AbortedTransaction>& aborted = *(*summary)->aborted;
+  for (auto txn = std::ranges::lower_bound(aborted, from, {}, &AbortedTransaction::last_offset);
+       txn != aborted.end() && txn->last_offset < below; ++txn)
+    if (txn->first_offset < records.end) records.aborted.push_back({txn->producer_id, txn->first_offset});
+  return below == segment.next_offset() && (*summary)->stable_end >= records.end;
+}
+
 // A transaction is indexed where it ends. A segment's producer snapshot tells whether any is still open.
 RemoteView::Lookup<void> RemoteView::add_aborted(Offset from, ports::RemoteRecords& records) {
   constexpr int kSnapshotInterval = 64;  // among segments without aborts
@@ -122,19 +137,9 @@ RemoteView::Lookup<void> RemoteView::add_aborted(Offset from, ports::RemoteRecor
     const auto searched = try_segments(at, [&](const RemoteSegment& segment) -> Lookup<void> {
       given_up = given_up || report_.is_given_up(segment.id);
       const Offset below = end_in_range(segment, at);
-      Lookup<IndexSummary*> summary = std::unexpected(OpenSegments::Miss{});
-      if (!segment.txn_index_empty || passed % kSnapshotInterval == 0)
-        summary = segments_.summary(partition_, segment, true);
-      if (!summary && !segment.txn_index_empty) return std::unexpected(summary.error());
-      if (summary) {
-        const std::vector<AbortedTransaction>& aborted = *(*summary)->aborted;
-        for (auto txn = std::ranges::lower_bound(aborted, at, {}, &AbortedTransaction::last_offset);
-             txn != aborted.end() && txn->last_offset < below; ++txn)
-          if (txn->first_offset < records.end)
-            records.aborted.push_back({txn->producer_id, txn->first_offset});
-        complete = below == segment.next_offset() && (*summary)->stable_end >= records.end;
-      }
-      if (is_planted(PlantedBug::kIgnoresLaterAborts)) complete = true;
+      const Lookup<bool> ended = add_aborted_in(segment, at, below, passed % kSnapshotInterval == 0, records);
+      if (!ended) return std::unexpected(ended.error());
+      complete = *ended || is_planted(PlantedBug::kIgnoresLaterAborts);
       if (passed > 0) reached<"tier: a transaction spans remote segments">();
       at = below;
       previous = &segment;

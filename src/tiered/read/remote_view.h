@@ -50,6 +50,8 @@ class RemoteView {
   Offset end_in_range(const RemoteSegment& segment, Offset from) const;
   Lookup<void> locate_in(const RemoteSegment& segment, std::optional<WallMs> timestamp, bool use_time_index,
                          Place& place);
+  Lookup<bool> add_aborted_in(const RemoteSegment& segment, Offset from, Offset below, bool wants_snapshot,
+                              ports::RemoteRecords& records);
   Lookup<void> abort_open_transactions(const RemoteSegment& segment, ports::RemoteRecords& records);
   Offset next_segment_start(Offset offset) const;
   // The first result, among the segments that have `offset`, that is no damage.

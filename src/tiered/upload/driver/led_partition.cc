@@ -23,6 +23,18 @@ bool is_lasting_refusal(const ports::StoreError& error) {
          error.cause == Cause::kRejected;
 }
 
+NoteOutcome note_outcome(const ports::StoreResult<std::optional<LaterNote>>& found) {
+  if (!found) return is_lasting_refusal(found.error()) ? NoteOutcome::kRefused : NoteOutcome::kFailed;
+  if (!*found) return NoteOutcome::kDone;
+  return (*found)->stops_uploads ? NoteOutcome::kLaterNoteStopsUploads : NoteOutcome::kLaterNote;
+}
+
+Status note_status(const ports::StoreResult<std::optional<LaterNote>>& found) {
+  if (!found) return fail(ErrorCode::kKafkaStorageError, found.error().message);
+  if (*found) return fail(ErrorCode::kKafkaStorageError, (*found)->advice());
+  return {};
+}
+
 // The newest segment with records that the leader's disk lacks, or null.
 const RemoteSegment* last_remote_only(const SegmentTable& table, Offset local_start) {
   const RemoteSegment* found = nullptr;
@@ -170,7 +182,7 @@ void LedPartition::cancel_upload() {
   if (upload_) upload_->withdraw();
   upload_.reset();
   uploading_ = {};
-  probes_left_ = 0;
+  note_state_.probes_left = 0;
   end_trials();
 }
 
@@ -182,7 +194,8 @@ void LedPartition::review_upload(const LeaderSample& sample) {
   if (!sample.view.policy.uploads ||
       (upload_ ? upload_->segment().end <= sample.view.log_start : sample.lag_segments == 0))
     cancel_upload();
-  if (!sample.next || probes_left_ > 0 || note_stops_uploads_.value_or(noting_.running)) return;
+  if (!sample.next || note_state_.probes_left > 0 || note_state_.stops_uploads.value_or(noting_.running))
+    return;
   const WallMs now_ms = context_.lane.clock().wall_ms();
   const std::optional<WallMs> due =
       upload_due_at(sample.view, sample.next->size, sample.next->newest_ms, now_ms);
@@ -215,7 +228,7 @@ void LedPartition::on_uploaded(const Status& status) {
       trial_ = upload->attempt();
     else
       upload->withdraw();
-    if (upload->store_failed()) probes_left_ = internal_limit("tier: probes between uploads", 8);
+    if (upload->store_failed()) note_state_.probes_left = internal_limit("tier: probes between uploads", 8);
   }
   conclude(uploading_, fmt::format("upload the segment at offset {}", segment.base.value), status);
 }
@@ -229,24 +242,14 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
     note->epoch_history = view.epochs;
     note->uploaded_end = table.highest_offset(view.epochs, view.log_end).value_or(Offset(-1)) + 1;
   }
-  const bool due =
-      note ? probes_left_ > 0 || note_stops_uploads_ == true || (note != stored_note_ && !table.empty())
-           : at_disabling_ && view.policy.delete_on_disable && !notes_removed_;
-  if (!due) return noting_.error.clear();
+  const bool deletes_remote_data = at_disabling_ && view.policy.delete_on_disable;
+  if (!note_is_due(note_state_, note, !table.empty(), deletes_remote_data)) return noting_.error.clear();
   if (!try_begin(noting_)) return;
   const auto done = [this, note](const ports::StoreResult<std::optional<LaterNote>>& found) {
-    const std::optional<LaterNote> later = found.value_or(std::nullopt);
-    const bool stored = found && !later;
+    const NoteOutcome outcome = note_outcome(found);
     note_slot_.reset();
-    if (stored || (!found && is_lasting_refusal(found.error())))
-      noted_start_ = note ? note->log_start : Offset(-1);
-    note_stops_uploads_ = later ? later->stops_uploads : !stored && note_stops_uploads_ == true;
-    stored_note_ = stored ? note : std::nullopt;
-    notes_removed_ = stored && !note;
-    probes_left_ = stored ? 0 : std::max(probes_left_ - 1, 0);
-    conclude(noting_, "update the leader note",
-             stored ? Status()
-                    : fail(ErrorCode::kKafkaStorageError, later ? later->advice() : found.error().message));
+    note_state_ = after_note_update(std::move(note_state_), note, outcome);
+    conclude(noting_, "update the leader note", note_status(found));
   };
   note_slot_ = context_.note_slots.take([this, note, done] {
     const auto on_removed = [done](const ports::StoreStatus& removed) {
@@ -261,7 +264,7 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
 void LedPartition::review_retention(const LeaderView& view, const SegmentTable& table, WallMs expiry_ms) {
   const size_t batch = internal_limit("tier: deletions in one write", size_t{100});
   LeaderView noted = view;  // a restore must not bring back deleted records
-  if (view.policy.tiered) noted.agreed_start = std::min(view.agreed_start, noted_start_);
+  if (view.policy.tiered) noted.agreed_start = std::min(view.agreed_start, note_state_.log_start);
   RetentionPlan plan = at_disabling_ ? plan_disabling(view, table, *at_disabling_, expiry_ms, batch)
                                      : plan_retention(noted, table, expiry_ms, batch);
   if (ms_between(expiry_ms, context_.lane.clock().wall_ms()) > ComparedClock::kToleranceMs)
@@ -281,7 +284,7 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
 
   if (plan.deletions.empty()) return deleting_.error.clear();
   // Once the segments are gone, no later leader looks for the notes.
-  if (at_disabling_ && view.policy.delete_on_disable && !notes_removed_ && noting_.failures == 0) return;
+  if (at_disabling_ && view.policy.delete_on_disable && !note_state_.removed && noting_.failures == 0) return;
   if (try_begin(deleting_))
     context_.catalog.write(log_.name(), std::move(plan.deletions),
                            lifetime_.guard([this](const Status& status) {

@@ -6,10 +6,10 @@
 //   OwnStore      no upload or note goes to a store that lacks every trace of the records that are only remote
 #pragma once
 #include "tiered/catalog/deletion_check.h"
-#include "tiered/restore/leader_note.h"
 #include "tiered/upload/driver/segment_upload.h"
 #include "tiered/upload/driver/upload_context.h"
 #include "tiered/upload/leader_view.h"
+#include "tiered/upload/note_planner.h"
 #include "tiered/upload/retention_planner.h"
 
 namespace moldau::tiered {
@@ -61,13 +61,8 @@ class LedPartition {
   Offset uploaded_end_{0};  // the local offsets below it have a remote copy
   // A lost segment is uploaded again only once, because the store may lose every upload.
   Offset replaced_end_{0};
-  // After the store has failed an upload, the note tests it: every failed attempt would add records to the catalog.
-  int probes_left_ = 0;
   std::optional<RemoteSegment> trial_;  // a failed attempt that is kept until the store accepts its objects
-  std::optional<LeaderNote> stored_note_;
-  Offset noted_start_{-1};  // of the last note that was stored or refused
-  bool notes_removed_ = false;
-  std::optional<bool> note_stops_uploads_;    // nullopt until the first update of the note has ended
+  NoteState note_state_;
   std::optional<SegmentTable> at_disabling_;  // set while the remote data is to be deleted
   std::unique_ptr<SegmentUpload> upload_;
   std::unique_ptr<DeletionCheck> deletion_check_;
