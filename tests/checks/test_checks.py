@@ -16,7 +16,9 @@ def write(path, text):
     ("performance-unnecessary-value-param", "struct Big { Big(const Big&); int n; };\nint read(Big big) { return big.n; }"),
     ("clang-analyzer-core.NullDereference", "int read() { int* p = nullptr; return *p; }"),
     ("bugprone-unused-return-value", '#include "base/result.h"\nmoldau::Status sync_all();\nvoid stop() { sync_all(); }'),
-], ids=["bugprone", "performance", "analyzer", "ignored_status"])
+    ("readability-function-cognitive-complexity",
+     "int rank(int n) {\n" + "".join(f"  if (n == {i}) return {i + 1};\n" for i in range(26)) + "  return 0;\n}"),
+], ids=["bugprone", "performance", "analyzer", "ignored_status", "complexity"])
 def test_clang_tidy_rejects(tmp_path, check, code):
     findings = clang_tidy.check_clang_tidy([write(tmp_path / "planted.cc", code)])
     assert len(findings) == 1 and check in findings[0]
