@@ -5,7 +5,7 @@ import re
 import shutil
 import time
 
-from compat.healing.small_logs import damage_at, fill, flip_bit
+from compat.healing.small_logs import damage_at, fill, flip_bit, records
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.admin_port import get, metrics
 from harness.broker import CONTROLLER_ID, MOLDAU
@@ -49,6 +49,23 @@ def scrub_finds_and_repairs_damage_in_closed_and_active_segments(context):
     assert [n["repaired_ranges"] for n in moldau_json(cluster, "storage scrub t")["nodes"]] == [1, 1, 0]
     assert replica_logs(cluster, "t", 0) == intact
     assert moldau_json(cluster, "cluster health --wait --max-wait 30")["healthy"]
+
+
+@case()
+def scrub_repairs_a_segment_whose_header_sum_alone_differs(context):
+    cluster = filled_cluster(context, 2)
+    one = cluster.brokers[1]
+    fill(one, [1], "alone")
+    intact = replica_logs(cluster, "t", 0)
+    for topic in ("t", "alone"):
+        for batch in (0, 1):  # two batches that agree on a leader epoch look right
+            flip_bit(one.data / f"{topic}-0" / f"{15:020}.log", batch * len(records()) + 15)
+    assert moldau_json(cluster, "storage scrub t --node 1")["nodes"][0]["repaired_ranges"] == 1
+    assert replica_logs(cluster, "t", 0) == intact
+    moldau(cluster, "storage", "scrub", "alone", check=False)
+    one.process.wait_for_line("no other replica has segment 15", 30)
+    assert len(receive(cluster, "alone")) == 35
+    assert not moldau_json(cluster, "storage scrub")["damage"]
 
 
 @case()
