@@ -22,7 +22,7 @@ BatchJudge::BatchJudge(JudgeRules rules, int64_t position, Visitor visitor)
       visitor_(std::move(visitor)),
       next_(rules_.base),
       position_(position),
-      knows_next_(position == 0),
+      knows_next_(position == 0 || rules_.begins_at_base),
       epoch_(rules_.epoch_before) {}
 
 bool BatchJudge::may_follow(const BatchFrame& frame) const {

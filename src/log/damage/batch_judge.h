@@ -16,6 +16,7 @@ namespace moldau {
 
 struct JudgeRules {
   Offset base{0};
+  bool begins_at_base = false;    // for a walk from inside the file: the batch before it ends at `base`
   Offset end = kBeyondAnyOffset;  // exclusive; unknown only for the last segment at startup
   Offset gapless_end{0};          // the HeaderSum shows that every offset below it has a batch
   LeaderEpochs epochs;

@@ -1,12 +1,7 @@
 // scan_segment: walks over the batches of a .log file and says where the valid ones end. Blocking, for the pool.
 //
-// A batch is valid if it is whole, its checksum is right, its offsets lie above those before it and fit the segment, and
-// its leader epoch isn't lower than the one before it. Offset and epoch of a batch lie outside its checksum (the leader
-// stamps them), so two more rules look at the neighbours:
-//   R1  from `contiguous_from` on, offsets have no gaps: true only of a log that no replica has ever compacted
-//   R2  a batch that jumps ahead in offset or epoch is itself the wrong one if the next batch, or the next segment,
-//       contradicts it and would fit without the jump
-// A wrapper of formats 0 or 1 does not show its first offset, so it never counts as a gap or a jump.
+// A batch is valid if a SegmentWalk accepts it, and if two rules of recovery hold: leader epochs do not fall, and a log that no
+// replica has ever compacted has no gaps. A wrapper of formats 0 or 1 does not show its first offset, so it never follows a gap.
 #pragma once
 #include <functional>
 #include <limits>
@@ -26,10 +21,10 @@ struct ScanRules {
   Offset epochs_from{std::numeric_limits<int64_t>::max()};     // from here on epochs never fall
   LeaderEpoch epoch_before = kNoLeaderEpoch;                   // of the batch before the segment
   LeaderEpoch max_epoch{std::numeric_limits<int32_t>::max()};  // from `epochs_from` on
-  Offset next{-1};                                             // expected first offset under R1; -1: any
-  Offset next_segment{-1};                                     // its base offset; -1: none, or unknown
-  bool check_sums = true;                                      // false: headers only
-  std::function<bool(int64_t bytes)> progress;                 // false: stop, the scan fails
+  Offset next{-1};                              // expected first offset if there are no gaps; -1: any
+  Offset next_segment{-1};                      // its base offset; -1: none, or unknown
+  bool check_sums = true;                       // false: headers only
+  std::function<bool(int64_t bytes)> progress;  // false: stop, the scan fails
 };
 
 struct ScanEnd {

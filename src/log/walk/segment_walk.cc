@@ -119,7 +119,7 @@ io::IoResult<std::string_view> SegmentWalk::take_batch() {
   if (batch.end_position() > to_) return "the batch is incomplete";
   if (frame->magic == kMagic2) std::copy_n(head.data(), kBatchHeaderSize, batch.header);
   const uint32_t stored = stored_sum(*frame, head);
-  if (batch.end_position() <= limit_) {
+  if (batch.end_position() <= limit_ && !skips_checksums_) {
     TRY_ASSIGN(const bool matches, sum_matches(frame->magic, position_, batch.end_position(), stored));
     if (!matches && !is_unreadable(position_, frame->size)) return "the checksum is wrong";
   }
@@ -185,8 +185,12 @@ io::IoResult<int64_t> SegmentWalk::end_by_sum() {
 io::IoStatus SegmentWalk::step() {
   TRY_ASSIGN(const std::string_view problem, take_batch());
   if (problem.empty()) return {};
+  if (ends_at_damage_ && problem == kUnreadableBatch)
+    return std::unexpected(
+        io::IoError{io::IoError::Kind::kFailed,
+                    file_->path() + ": the disk cannot read the batch at byte " + std::to_string(position_)});
   judge_.add_bad_bytes(position_, problem);
-  if (limit_ != INT64_MAX) {
+  if (limit_ != INT64_MAX || ends_at_damage_) {
     position_ = to_;
     return {};
   }

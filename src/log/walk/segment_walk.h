@@ -2,6 +2,7 @@
 // decide the rest. Blocking. Its time is linear in the size of the file, and its memory is one block.
 // Blocks that the disk cannot read are bad bytes too.
 #pragma once
+#include <algorithm>
 #include <memory>
 #include <set>
 
@@ -17,6 +18,9 @@ class SegmentWalk {
 
   // For a read that serves the bytes below `end`: looks only at a few headers behind them, and ends at the first bad byte.
   void limit_to(int64_t end);
+  // Ends at the first bad byte instead of searching behind it, and fails at a block that the disk cannot read.
+  void end_at_damage() { ends_at_damage_ = true; }
+  void skip_checksums() { skips_checksums_ = true, block_bytes_ = std::min<int64_t>(block_bytes_, 64 << 10); }
   // Keeps the bytes from `position` on as they were checked, because a second read may return others.
   void copy_to(MutableBytes into, int64_t position) { copy_ = into, copied_end_ = copy_begin_ = position; }
   int64_t copied_end() const { return copied_end_; }
@@ -70,6 +74,8 @@ class SegmentWalk {
   int64_t copy_begin_ = 0, copied_end_ = 0;
   int64_t bytes_read_ = 0;
   std::set<int64_t> bad_blocks_;
+  bool ends_at_damage_ = false;
+  bool skips_checksums_ = false;
   bool only_cache_ = false;
   bool bypass_cache_ = false;
   bool done_ = false;
