@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/planted_bug.h"
-#include "log/load/interrupted_repair.h"
 #include "log/state/checkpoint_files.h"
 #include "log/write/log_appender.h"
 
@@ -143,7 +142,6 @@ io::IoStatus LogLoader::apply_plan(const LogManifest& manifest, const ManifestMa
     TRY(listed_.restore_absent(mark));
   else if (plan_.is_imported && how_.is_replicated && !log_.segments.empty() && !log_.options.may_be_remote())
     TRY(listed_.presume_lost_head());
-  TRY(sync_interrupted_repairs(log_));
   TRY(listed_.check_closed(removed_));
   // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
   if (how_.never_compacted) contiguous_from_ = plan_.recovery_point.value_or(Offset(0));

@@ -86,7 +86,6 @@ class LogLoader {
   LogParts& log_;
   RemovedBatches removed_{files_, log_.files.logger(), how_.directory, how_.now_ms};
   std::set<std::string> names_;  // of the files in the directory
-  Offset untorn_end_{0};         // in the only copy, bad bytes below it do not look like a torn write
   ReplayedMark replayed_;
   std::string epochs_problem_;  // with Kafka's file, which is then rebuilt
   bool has_epochs_file_ = false;

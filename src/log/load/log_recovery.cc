@@ -6,7 +6,6 @@
 #include "log/load/log_loader.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
-#include "log/walk/torn_write.h"
 
 namespace moldau {
 
@@ -332,7 +331,7 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
   const bool is_last = index + 1 == log_.segments.count();
   const JudgeRules judging = recovery_rules(index, rules.epoch_before);
   const Offset damage_end = judging.known.empty() ? Offset(0) : judging.known.back().end;
-  const Offset durable_end = std::max({plan_.durable_end, untorn_end_, damage_end});
+  const Offset durable_end = std::max(plan_.durable_end, damage_end);
   ScanEnd end{.next = rules.next, .epoch = rules.epoch_before};
   if (segment.base >= durable_end) return end;
 
@@ -430,18 +429,6 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   if (end.problem.empty() && end.valid_bytes < segment.size) {
     rules.next = end.next, rules.epoch_before = end.epoch;
     TRY_ASSIGN(end, scan_segment(*file, end.valid_bytes, segment.size, rules, visit));
-  }
-  // A follower fetches again what is cut off. The only copy would lose it, and give its offsets out twice.
-  if (how_.only_copy && !end.problem.empty()) {
-    TRY_ASSIGN(const Offset damage_end,
-               end_of_untorn_damage(*file, recovery_rules(index, epoch), end.valid_bytes));
-    if (damage_end > std::max(plan_.durable_end, untorn_end_)) {
-      untorn_end_ = damage_end;
-      progress_.bytes_total += end.valid_bytes;
-      log_.epochs.truncate_from_end(segment.base);
-      TRY(reload_producers(log_, segment.base, how_.now_ms));
-      return recover_segment(index, next, epoch);
-    }
   }
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
   TRY(remove_damage(index, end));  // first, because the old index may be the evidence

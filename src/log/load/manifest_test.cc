@@ -408,27 +408,6 @@ TEST_F(ManifestTest, ABatchInsideATornBatchDoesNotBecomeARecord) {
   }
 }
 
-TEST_F(ManifestTest, TheOnlyCopyTellsDamageFromATornWrite) {
-  const int64_t listed_size = log->segments().back().size;
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(append({.value_bytes = 200}, {.leader_epoch = LeaderEpoch(2)}));
-  for (uint64_t seed = 0; seed < 300; ++seed) {
-    Fixture torn(disk->after_power_loss(seed));
-    torn.how.only_copy = true;
-    ASSERT_TRUE(torn.open());
-    ASSERT_EQ(damaged_spans(*torn.log), Spans()) << seed;
-  }
-  const Offset last = log->segments().back().base;
-  ASSERT_LT(last, Offset(79));
-  disk->flip_bit(log_file(Offset(50)), listed_size + 100);
-  disk->flip_bit(log_file(last), 100);
-  how.only_copy = true;
-  for (int start = 0; start < 2; ++start) {
-    ASSERT_TRUE(open());
-    EXPECT_EQ(log->log_end(), Offset(80));
-    EXPECT_EQ(damaged_spans(*log), (Spans{{60, 61}, {last.value, last.value + 1}}));
-  }
-}
-
 TEST_F(ManifestTest, AZeroedBatchInsideASectorIsATornWrite) {
   ASSERT_TRUE(log->roll(now) && flush() && append({}, {.leader_epoch = LeaderEpoch(2)}));
   const std::vector<uint8_t> zeros(static_cast<size_t>(log->segments().back().size));

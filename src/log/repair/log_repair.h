@@ -4,7 +4,8 @@
 //
 // Invariants
 //   intact batches stay   a crash at any point leaves each of them readable
-//   damage stays known    after a crash, each offset of a range is either repaired or still in a range
+//   damage stays known    after a crash, each offset of a range is either repaired or still in a range. If a power loss then
+//                         undoes a repair that was not synced yet, a reader or the scrubber finds the damage again
 #pragma once
 #include "log/log.h"
 

@@ -562,21 +562,6 @@ TEST(LogRepairTest, AGapFromACompactedCopyPutsNoTransactionInDoubt) {
   h.expect_outcomes();
 }
 
-TEST(LogRepairTest, BatchesWhoseSyncHasFailedAreWrittenAgainBeforeTheyCount) {
-  HarmedLog h;
-  h.flip(14);
-  h.scrub();
-  h.disk->inject({.call = sim::DiskCall::kSync, .path_part = h.file(14)});
-  ASSERT_FALSE(h.restore());
-  ASSERT_TRUE(h.open(h.end));
-  ASSERT_EQ(h.ranges(), OffsetSpans());
-  h.close_cache();
-  h.disk->power_loss();
-  ASSERT_TRUE(h.open(h.end));
-  h.scrub();
-  EXPECT_EQ(h.ranges(), OffsetSpans());
-}
-
 // Damage whose repair writes in place, appends, and copies the segment.
 void harm_for_sweep(HarmedLog& h) {
   h.flip(34);

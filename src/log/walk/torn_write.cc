@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "log/walk/segment_walk.h"
+#include "log/state/batch_frame.h"
 
 namespace moldau {
 namespace {
@@ -44,24 +44,6 @@ io::IoResult<bool> ends_inside_batch(const io::File& file, const DamagedRange& r
 io::IoResult<bool> looks_torn(const io::File& file, const DamagedRange& range) {
   TRY_ASSIGN(const bool is_short, ends_inside_batch(file, range));
   return is_short ? true : has_unwritten_sector(file, range);
-}
-
-io::IoResult<Offset> end_of_untorn_damage(const io::File& file, const JudgeRules& rules, int64_t from) {
-  TRY_ASSIGN(const int64_t size, file.size());
-  std::vector<DamagedRange> ranges;
-  SegmentWalk walk(rules, 0, size, {.on_range = [&](const DamagedRange& range) {
-                     if (range.end_byte > from) ranges.push_back(range);
-                   }});
-  TRY(walk.run(&file));
-  Offset end{0};
-  for (const DamagedRange& range : ranges) {
-    const bool has_end = range.end_byte < size || rules.end != kBeyondAnyOffset;
-    if (!has_end || range.begin_byte == range.end_byte) break;
-    TRY_ASSIGN(const bool is_torn, looks_torn(file, range));
-    if (is_torn) break;
-    end = range.end;
-  }
-  return end;
 }
 
 }  // namespace moldau

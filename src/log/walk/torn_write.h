@@ -3,14 +3,11 @@
 // A write that did not reach the disk leaves a short file, or zeros up to the end of a sector. Other bad bytes were intact once.
 #pragma once
 #include "io/file_system.h"
-#include "log/damage/batch_judge.h"
+#include "log/damage/log_damage.h"
 
 namespace moldau {
 
 // Uses only the bytes and the first offset of `range`.
 io::IoResult<bool> looks_torn(const io::File& file, const DamagedRange& range);
-
-// Where the last damaged range ends that lies between byte `from` and the first torn write; 0: there is none.
-io::IoResult<Offset> end_of_untorn_damage(const io::File& file, const JudgeRules& rules, int64_t from);
 
 }  // namespace moldau
