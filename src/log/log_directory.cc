@@ -169,11 +169,7 @@ io::IoStatus LogDirectory::read_identity() {
   const auto text = files_.read_whole(path_of(std::string(kMetaPropertiesFile)));
   if (!text)
     return text.error().kind == io::IoError::Kind::kNotFound ? io::IoStatus{} : std::unexpected(text.error());
-  auto properties = parse_meta_properties(*text);
-  if (properties)
-    meta_properties_ = std::move(*properties);
-  else
-    meta_properties_problem_ = path_of(std::string(kMetaPropertiesFile)) + ": " + properties.error().message;
+  if (auto properties = parse_meta_properties(*text)) meta_properties_ = std::move(*properties);
   return {};
 }
 
@@ -301,15 +297,6 @@ io::IoStatus LogDirectory::correct_topic_id(FoundLog& found) {
   (void)files_.open(path_of(found.name).append(kDeletionMark), io::OpenMode::kCreate);
   const auto written = files_.replace(path, as_bytes(format_partition_metadata(*id)));
   return written || may_heal(written.error()) ? io::IoStatus() : written;
-}
-
-Status LogDirectory::write_meta_properties(const MetaProperties& properties) {
-  const auto written =
-      files_.replace(path_of(std::string(kMetaPropertiesFile)), as_bytes(format_meta_properties(properties)));
-  if (!written) return std::unexpected(broken("write meta.properties", written.error()));
-  meta_properties_ = properties;
-  meta_properties_problem_.clear();
-  return {};
 }
 
 Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen how) {

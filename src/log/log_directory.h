@@ -72,10 +72,6 @@ class LogDirectory {
   const std::string& root() const { return root_; }
   io::FileSystem& files() const { return files_; }
   const std::optional<MetaProperties>& meta_properties() const { return meta_properties_; }
-  const std::string& meta_properties_problem() const {
-    return meta_properties_problem_;
-  }  // the file is there, but wrong
-  Status write_meta_properties(const MetaProperties& properties);
 
   bool clean_shutdown() const { return clean_shutdown_; }  // of the last stop
   std::optional<int64_t> clean_shutdown_broker_epoch() const { return clean_broker_epoch_; }  // KIP-966
@@ -133,7 +129,6 @@ class LogDirectory {
   bool some_are_stalled_;
   std::unique_ptr<io::FileLock> lock_;
   std::optional<MetaProperties> meta_properties_;
-  std::string meta_properties_problem_;
   bool clean_shutdown_ = false;
   std::mutex marker_mutex_;  // load() and create() run in parallel
   bool has_marker_ = false;

@@ -80,7 +80,7 @@ TEST_F(DirectoryTest, ANewDirectory) {
   EXPECT_FALSE(directory->meta_properties());
   EXPECT_TRUE(directory->found().empty());
   const MetaProperties properties{.cluster_id = "c", .node_id = 4, .directory_id = Uuid{5, 6}};
-  ASSERT_TRUE(directory->write_meta_properties(properties));
+  ASSERT_TRUE(disk->replace("/data/meta.properties", as_bytes(format_meta_properties(properties))));
   disk->power_loss(Loss::kEverything);
   ASSERT_TRUE(open());
   EXPECT_EQ(directory->meta_properties(), properties);
@@ -107,12 +107,11 @@ TEST_F(DirectoryTest, OneProcessAtATime) {
   EXPECT_TRUE(LogDirectory::open(*disk, lines, {.root = kRoot}));
 }
 
-TEST_F(DirectoryTest, BadMetaPropertiesAreTold) {
+TEST_F(DirectoryTest, BadMetaPropertiesGiveNoIdentity) {
   ASSERT_TRUE(disk->create_directories(kRoot));
   ASSERT_TRUE(disk->replace("/data/meta.properties", as_bytes("version=9\n")));
   ASSERT_TRUE(open());
   EXPECT_FALSE(directory->meta_properties());
-  EXPECT_NE(directory->meta_properties_problem().find("version=9"), std::string::npos);
 }
 
 TEST_F(DirectoryTest, ACleanStopAndTheNextStart) {

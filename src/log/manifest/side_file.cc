@@ -24,20 +24,13 @@ std::string seal_side_file(SideFileKind kind, std::string_view payload) {
   return side_file_header(kind, payload).append(payload);
 }
 
-std::expected<std::string_view, SideFileProblem> unseal_side_file(SideFileKind kind,
-                                                                  std::optional<std::string_view> content) {
-  if (!content) return std::unexpected(SideFileProblem::kMissing);
-  const std::string header(content->substr(0, content->substr(0, kMaxSideFileHeader).find('\n') + 1));
+std::optional<std::string_view> unseal_side_file(SideFileKind kind, std::string_view content) {
+  const std::string header(content.substr(0, content.substr(0, kMaxSideFileHeader).find('\n') + 1));
   const std::vector<std::string> fields = absl::StrSplit(header, ' ');
-  int32_t version = 0;
   size_t length = 0;
-  if (fields.size() != 5 || !absl::SimpleAtoi(fields[2], &version) || !absl::SimpleAtoi(fields[3], &length))
-    return std::unexpected(SideFileProblem::kDamaged);
-  const std::string_view payload = content->substr(header.size(), length);
-  if (header != side_file_header({kind.name, version}, payload))
-    return std::unexpected(SideFileProblem::kDamaged);
-  if (version != kind.version) return std::unexpected(SideFileProblem::kOtherVersion);
-  return payload;
+  if (fields.size() != 5 || !absl::SimpleAtoi(fields[3], &length)) return std::nullopt;
+  const std::string_view payload = content.substr(header.size(), length);
+  return header == side_file_header(kind, payload) ? std::optional(payload) : std::nullopt;
 }
 
 }  // namespace moldau

@@ -5,7 +5,6 @@
 // The checksum covers everything else. Bytes behind the payload are ignored, so a file may be allocated ahead.
 #pragma once
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,15 +16,8 @@ struct SideFileKind {
   int32_t version = 1;
 };
 
-enum class SideFileProblem : uint8_t {
-  kMissing,
-  kDamaged,
-  kOtherVersion,  // intact, but from another release
-};
-
 std::string seal_side_file(SideFileKind kind, std::string_view payload);
-// Returns the payload, which points into `content`. No content: there is no file.
-std::expected<std::string_view, SideFileProblem> unseal_side_file(SideFileKind kind,
-                                                                  std::optional<std::string_view> content);
+// Returns the payload, which points into `content`. Nullopt: it is damaged, or of another version.
+std::optional<std::string_view> unseal_side_file(SideFileKind kind, std::string_view content);
 
 }  // namespace moldau
