@@ -29,7 +29,7 @@ class LostLeadersTest : public testing::Test {
   PartitionRegistration partition() { return *w_.process().image()->topic("t")->partition(PartitionId(0)); }
   int64_t told() {
     return std::ranges::count_if(w_.log, [](const std::string& line) {
-      return line.starts_with("controller: no leader for t-0: broker(s) 2, ") &&
+      return line.starts_with("controller: t-0 has no leader and waits for the log of broker 2") &&
              line.ends_with("moldau elect unclean t --partition 0");
     });
   }

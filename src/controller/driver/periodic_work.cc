@@ -10,7 +10,6 @@
 #include "controller/election/damaged_leaders.h"
 #include "controller/election/unfit_moves.h"
 #include "controller/election_planner.h"
-#include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
 #include "controller/reassignment_planner.h"
 #include "controller/state/demoted_brokers.h"
@@ -184,7 +183,6 @@ void PeriodicWork::tell_of_lost_leaders() {
     if (line != last && !line.empty()) term_.warn(line);
     last = std::move(line);
   };
-  warn_if_new(tell_lost_leaders(term_.view()), told_);
   warn_if_new(describe_awaited_reports(term_.view(), term_.now()), logged_reports_);
   warn_if_new(describe_conflicts(term_.view()), logged_conflicts_);
 }

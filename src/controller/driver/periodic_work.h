@@ -55,7 +55,6 @@ class PeriodicWork {
   std::set<BrokerId> joined_;
   std::string logged_reports_;  // the last line about awaited log ends
   std::string logged_conflicts_;
-  std::string told_;                             // last of lost leaders: not again as long as it is the same
   bool filling_ = false;                         // fill_next() is on its way
   bool electing_ = false;                        // elect_from_log_ends() is on its way
   bool moving_damaged_ = false;                  // move_damaged_leaders() is on its way

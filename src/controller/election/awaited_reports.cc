@@ -37,6 +37,18 @@ std::vector<std::string> describe(const ElectionDecision& decision, int slack) {
       fmt::join(ids, " or "))};
 }
 
+// For brokers that send no reports: the last leader has come back on a new disk, so no election follows by itself.
+std::vector<std::string> describe_absent_logs(const ClusterImage& image, const TopicPartition& which) {
+  const PartitionRegistration& partition = *image.partition(which);
+  std::vector<std::string> lines;
+  for (const int32_t id : partition.replicas.raw())
+    if (const BrokerRegistration* broker = image.broker(BrokerId(id));
+        broker && partition.is_member(broker->id) &&
+        !broker->has_online_dir(partition.directory_of(broker->id)))
+      lines.push_back(fmt::format("the log of broker {}, which has started without it", id));
+  return lines;
+}
+
 }  // namespace
 
 std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit, Instant now) {
@@ -46,26 +58,30 @@ std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t l
     if (all.size() == limit || looked_at++ == kMaxLookedAt) break;
     const ElectionReports reports = collect_reports(view, which, *view.image.partition(which), now);
     const ElectionDecision decision = decide(reports, ElectionConsent::kNone, now);
-    if (decision.awaited.empty()) continue;
+    std::vector<std::string> waits_for = decision.awaited.empty() ? describe_absent_logs(view.image, which)
+                                                                  : describe(decision, reports.slack);
+    if (waits_for.empty()) continue;
     const int64_t reported = reports.count([](const ReplicaReport& r) { return r.log.has_value(); });
-    all.push_back({.which = which,
-                   .reported = reported,
-                   .needed = reported + std::ssize(decision.awaited),
-                   .waits_for = describe(decision, reports.slack)});
+    all.push_back({which, reported, reported + std::ssize(decision.awaited), std::move(waits_for)});
   }
   return all;
 }
 
 std::string describe_awaited_reports(const ControllerView& view, Instant now) {
+  const std::vector<AwaitedReports> first = awaited_reports(view, kMaxLogged, now);
+  if (first.empty()) return {};
+  const auto topic_of = [&](const AwaitedReports& each) {
+    return view.image.topic(each.which.topic_id)->name;
+  };
   std::string line;
-  for (const AwaitedReports& each : awaited_reports(view, kMaxLogged, now))
-    line += fmt::format("{}-{} has no leader and waits for {}. ", view.image.topic(each.which.topic_id)->name,
-                        each.which.partition.value, fmt::join(each.waits_for, "; "));
-  if (line.empty()) return line;
-  return line +
-         "moldau controller status lists all such partitions. If those brokers are permanently lost, "
-         "moldau elect unclean elects the longest remaining log, which may lack "
-         "records.";
+  for (const AwaitedReports& each : first)
+    line += fmt::format("{}-{} has no leader and waits for {}. ", topic_of(each), each.which.partition.value,
+                        fmt::join(each.waits_for, "; "));
+  return fmt::format(
+      "{}moldau cluster health lists all offline partitions. If those brokers or logs are permanently lost, "
+      "an unclean election takes the longest remaining log, which may lack records: moldau elect unclean {} "
+      "--partition {}",
+      line, topic_of(first.front()), first.front().which.partition.value);
 }
 
 std::string describe_conflicts(const ControllerView& view) {

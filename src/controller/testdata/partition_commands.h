@@ -4,7 +4,6 @@
 #include "controller/election/awaited_reports.h"
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
-#include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
 #include "controller/reassignment_planner.h"
 #include "controller/testdata/scenario_world.h"
@@ -185,7 +184,7 @@ class PartitionCommands : public ScenarioWorld {
     apply_plan(plan_log_end_elections(view(), std::vector<TopicPartition>{{topic->id, index}}, now_));
   }
   void lost() {
-    if (const std::string told = tell_lost_leaders(view()); !told.empty()) out_ << told << "\n";
+    if (const std::string told = describe_awaited_reports(view(), now_); !told.empty()) out_ << told << "\n";
   }
   void show() {
     const TopicImage* topic = image().topic(words_.at(0));

@@ -163,7 +163,7 @@ def replicas_that_are_throttled_wait_and_no_others(context):
 
 def elect_as_the_log_says(cluster, topic):
     """The active controller names partitions whose leader came back without its log, and the command that elects another one."""
-    command = re.compile(r"no leader for .*: moldau (elect unclean \S+ --partition \d+)")
+    command = re.compile(r"has no leader and waits for .*: moldau (elect unclean \S+ --partition \d+)")
 
     def told():
         return next(filter(None, (command.search(b.process.output()) for b in cluster.brokers.values())), None)
