@@ -1,8 +1,9 @@
 // How a replica defends committed records against a leader that lacks them (docs/internals/conflicts.md). Pure.
 //
 // Invariants
-//   DefendedRecords  a follower truncates below its high watermark only if the metadata permits it, or cannot
-//   KeptRecords      what it truncates stays on its disk, unless it is sure that its high watermark was not above it
+//   DefendedRecords  a leader makes a follower truncate below its high watermark only if the metadata permits it, if damage or
+//                    compaction explains the difference, or if an older node could not settle the conflict
+//   KeptRecords      what a leader makes it truncate stays on its disk, unless it is sure that those records were not committed
 #pragma once
 #include <cstdint>
 
@@ -32,8 +33,8 @@ struct TruncationDemand {
   Offset to;
   Offset high_watermark;  // the follower's
   ConflictStanding standing = ConflictStanding::kDefends;
-  bool is_current =
-      true;  // false: after a restart, the high watermark may be older than what it has acknowledged
+  bool is_complete =
+      true;  // its LogStatus. If not, the high watermark may be older than what it has acknowledged
   // Everything from `to` up to the high watermark is damaged. Those bytes are no records to defend.
   bool is_damaged = false;
   // The topic is compacted, and the leader has offsets up to the high watermark. It may have copied a compacted log, and
@@ -42,7 +43,8 @@ struct TruncationDemand {
 };
 
 constexpr Truncation judge_truncation(const TruncationDemand& demand) {
-  if (demand.to >= demand.high_watermark) return demand.is_current ? Truncation::kDiscard : Truncation::kKeep;
+  if (demand.to >= demand.high_watermark)
+    return demand.is_complete ? Truncation::kDiscard : Truncation::kKeep;
   if (demand.is_damaged || demand.may_be_compacted) return Truncation::kKeep;
   switch (demand.standing) {
     case ConflictStanding::kUnsupported: return Truncation::kForced;

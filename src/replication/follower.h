@@ -17,7 +17,8 @@
 //
 // Invariants
 //   F1  what was fetched from another place or in another leader epoch than the present ones changes nothing
-//   F2  the log is cut only where it diverges from the leader's, or lies beyond its end; never to a high watermark (KIP-101)
+//   F2  the log is cut only where it diverges from the leader's, or lies beyond its end; not to a high watermark (KIP-101), except
+//       for NoTailAfterAbsence in assignment_continuity.h
 //
 // A log of message formats 0 and 1 has records but no leader epoch, so its fetches could not find a divergence. Its first
 // fetch in each leader epoch claims epoch 0. The leader then reports where its own records before the first later epoch end.

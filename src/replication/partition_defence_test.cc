@@ -24,7 +24,7 @@ TEST(Defence, OnlyADecisionPermitsATruncationBelowTheHighWatermark) {
 
 TEST(Defence, ATailIsKeptIfTheHighWatermarkMayBeOld) {
   EXPECT_EQ(judge_truncation({Offset(5), Offset(5)}), Truncation::kDiscard);
-  EXPECT_EQ(judge_truncation({.to = Offset(5), .high_watermark = Offset(5), .is_current = false}),
+  EXPECT_EQ(judge_truncation({.to = Offset(5), .high_watermark = Offset(5), .is_complete = false}),
             Truncation::kKeep);
 }
 

@@ -206,6 +206,7 @@ ElectionDecision decide(const ElectionReports& reports, ElectionConsent consent,
   ElectionDecision decision = first_wait(reports, ranking, ElectionConsent::kNone, now);
   if (!reports.any([](const Replica& r) { return r.can_lead(); }))
     return last_resort(reports, consent, std::move(decision));
+  // When no wait remains, the best log leads, also uncleanly: consent only ends waits, and permits the others to truncate.
   if (!ranking.best) return decision;
   decision.best = ranking.best->id;
   decision.unclean = !ranking.complete;

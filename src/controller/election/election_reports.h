@@ -16,7 +16,7 @@ struct ReplicaReport {
 
   // ---- its place in the partition's metadata
   bool member =
-      false;  // in the ISR, the ELR or the last known ELR: its log does not differ from the committed log
+      false;  // in the ISR, the ELR or the last known ELR: it was in sync, but may have lost records since
   bool clean = false;  // in the ISR or the ELR, and nothing shows that it has lost records
   bool in_isr = false;
   bool last_leader = false;

@@ -13,6 +13,7 @@ namespace moldau {
 // The pointers lead into the reports.
 struct LogRanking {
   // A clean member that can lead, and that has every committed record by the metadata. Null: the election is unclean.
+  // This is not the log's status: a synced replica is kUnverified after a power loss, and still has those records.
   const ReplicaReport* complete = nullptr;
   bool verified = false;                          // that does not rest on one log which may be an old copy
   const ReplicaReport* best = nullptr;            // among the reported replicas that can lead now

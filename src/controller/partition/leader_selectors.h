@@ -22,6 +22,7 @@ struct LeaderSelector {
   std::string_view replaces;  // of the selectors that a controller with ZooKeeper had
 };
 
+// If the brokers report their logs, decide() in controller/election elects for a partition without a leader instead.
 inline constexpr LeaderSelector kLeaderSelectors[] = {
     {Election::kOnline, "ONLINE", "the leader, if valid", "the first valid target replica",
      "the last known leader, if acceptable (unclean)", "offline, reassigned, controlled shutdown"},

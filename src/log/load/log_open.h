@@ -24,7 +24,7 @@ struct LogOpen {
   std::optional<Offset>
       recovery_point;  // from recovery-point-offset-checkpoint; nullopt if unknown: everything is scanned
   std::optional<Offset> cleaned_to;  // from cleaner-offset-checkpoint; nullopt: it was never compacted
-  bool clean_shutdown = false;       // the directory had a clean-shutdown marker: nothing is scanned
+  bool clean_shutdown = false;   // the directory had a clean-shutdown marker, which may spare the recovery
   bool never_compacted = false;  // on any replica, as the metadata log: a gap in the offsets proves damage
   WallMs now_ms = 0;
   uint64_t jitter_seed = 0;  // where segment.jitter.ms is drawn from
@@ -36,7 +36,8 @@ struct LogOpen {
   Offset journaled_end{0};   // the journal shows that the records below it were durable
   Uuid topic_id = {};
   ManifestScope manifest_scope = ManifestScope::kEverything;
-  // No other replica is known to have the last records. If they are lost, their offsets stay in the log as a damaged range.
+  // It is the only replica, or the only one in the ISR and ELR. If its last records are lost,
+  // their offsets stay in the log as a damaged range.
   bool only_copy = false;
   bool is_replicated = false;  // other replicas may follow its log start offset
   // The partition's. An unflushed batch with a later epoch is damaged, and would win every election.

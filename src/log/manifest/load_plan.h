@@ -38,7 +38,8 @@ struct LoadPlan {
   Offset known_end{0};                   // the log has had the records below it
   Offset durable_end{
       0};  // below it, bad bytes become a range that is repaired in place. Above it, the log ends at them
-  std::vector<Offset> lost;  // segments that get an empty file and a damaged range
+  // Segments that get an empty file and a damaged range. At the end of the log, a replica with an in-sync peer gets no range.
+  std::vector<Offset> lost;
 };
 
 LoadPlan plan_load(const LogManifest& manifest, const DirectoryFacts& facts);

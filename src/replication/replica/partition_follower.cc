@@ -284,7 +284,7 @@ Truncation PartitionFollower::judge(Offset to, bool may_be_compacted) const {
   return judge_truncation({.to = to,
                            .high_watermark = role_.high_watermark(),
                            .standing = role_.defence().standing(),
-                           .is_current = log().damage().status() == LogStatus::kComplete,
+                           .is_complete = log().damage().status() == LogStatus::kComplete,
                            .is_damaged = range && range->first <= to && range->end >= role_.high_watermark(),
                            .may_be_compacted = may_be_compacted});
 }

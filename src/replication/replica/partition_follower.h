@@ -30,7 +30,8 @@ class PartitionFollower {
     Offset log_start;
     Offset removal_bound{-1};
   };
-  // Once the leader may be told of it (P6). `done` is dropped by the next call, or if the log ends or breaks.
+  // The position of the first fetch, once the leader may be told of it (P6). It may first flush, or truncate for NoTailAfterAbsence.
+  // `done` is dropped by the next call, or if the log ends or breaks.
   void durable_position(LeaderEpoch epoch, Done done);
   // After an attempt to checkpoint the log start offset (P8).
   void checkpointed_position(LeaderEpoch epoch, Done done);
