@@ -80,6 +80,8 @@ bool BatchJudge::has_wrong_offset(const ScannedBatch& batch, const ScannedBatch&
   // The batch before it says nothing, so its successor must.
   const Offset end = batch.frame.next_offset(), begins = successor.frame.base_offset;
   if (begins <= end) return begins < end;
+  if (rules_.can_fetch_again && !batch.frame.wrapper && successor.position > batch.end_position())
+    return true;
   if (is_gapless && successor.position == batch.end_position())
     return end != rules_.gapless_end && batch.frame.base_offset != rules_.gapless_end;
   return follows_damage && begins != kBeyondAnyOffset && sector_ends_in_offset(batch);

@@ -19,6 +19,8 @@ struct JudgeRules {
   bool begins_at_base = false;    // for a walk from inside the file: the batch before it ends at `base`
   Offset end = kBeyondAnyOffset;  // exclusive; unknown only for the last segment at startup
   Offset gapless_end{0};          // the HeaderSum shows that every offset below it has a batch
+  bool can_fetch_again =
+      false;  // so a batch between a gap and damage is given up: its offset may have been raised
   LeaderEpochs epochs;
   Offset epochs_end = kBeyondAnyOffset;       // from here on the history is unknown, and epochs must not fall
   LeaderEpoch epoch_before = kNoLeaderEpoch;  // of the batch before the segment

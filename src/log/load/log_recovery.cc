@@ -407,6 +407,7 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
                   .next = next};
   if (plan_.recovery_point) rules.epochs_from = *plan_.recovery_point;
   if (index + 1 < log_.segments.count()) rules.next_segment = log_.segments[index + 1].base;
+  rules.can_fetch_again = how_.is_replicated && !how_.only_copy;
   rules.progress = [&](int64_t bytes) { return report(bytes); };
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;

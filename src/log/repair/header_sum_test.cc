@@ -90,6 +90,14 @@ TEST(HeaderSumTest, AfterACrashAReplicaFetchesAChangedTailAgain) {
     }
 }
 
+TEST(HeaderSumTest, ARaisedOffsetBeforeDamageDoesNotEndAnUnflushedLog) {
+  test::HarmedLog h(false, 20);
+  h.how.is_replicated = true;
+  h.flip(35, 5), h.flip(36);
+  ASSERT_TRUE(h.open());
+  EXPECT_EQ(h.log->log_end(), h.batches[35].base);
+}
+
 TEST(HeaderSumTest, NoSumIsStoredWhileABrokerLacksTheLevel) {
   test::Fixture f;
   f.options.lists_header_sums = false;

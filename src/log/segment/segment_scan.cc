@@ -42,6 +42,7 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
   };
   SegmentWalk walk({.base = std::max(rules.base, rules.next),
                     .begins_at_base = rules.next.value >= 0,
+                    .can_fetch_again = rules.can_fetch_again,
                     .epochs_end = rules.epochs_from,
                     .epoch_before = rules.epoch_before,
                     .max_epoch = rules.max_epoch},

@@ -23,6 +23,7 @@ struct ScanRules {
   LeaderEpoch max_epoch{std::numeric_limits<int32_t>::max()};  // from `epochs_from` on
   Offset next{-1};                              // expected first offset if there are no gaps; -1: any
   Offset next_segment{-1};                      // its base offset; -1: none, or unknown
+  bool can_fetch_again = false;                 // see JudgeRules
   bool check_sums = true;                       // false: headers only
   std::function<bool(int64_t bytes)> progress;  // false: stop, the scan fails
 };
