@@ -44,6 +44,29 @@ io::IoStatus remove_replayed_marks(const LogFiles& files, const std::set<std::st
   return {};
 }
 
+DirectoryFacts read_facts(const LogParts& log, const LogOpen& how, const ReplayedMark& replayed) {
+  DirectoryFacts facts{.clean_shutdown = how.clean_shutdown,
+                       .recovery_point = how.recovery_point,
+                       .journaled_end = std::max(how.journaled_end, replayed.end),
+                       .witnessed_end = how.witnessed.end,
+                       .only_copy = how.only_copy};
+  for (size_t i = 0; i < log.segments.count(); ++i) facts.segments.push_back(log.segments.listed(i));
+  return facts;
+}
+
+// After a crash, the witness has the header sum of the last segment. If that differs, nothing shows which unflushed batch has changed.
+std::optional<Offset> start_of_changed_tail(const LogParts& log, const LogOpen& how) {
+  const SegmentSet& segments = log.segments;
+  const Segment& last =
+      segments[segments.count() - (segments.count() > 1 && segments.active().size == 0 ? 2 : 1)];
+  // The bytes are noted last, so they show that the sum belongs to this end.
+  if (how.only_copy || segments.bytes() != how.witnessed.bytes || how.witnessed.header_sum == 0 ||
+      !last.header_sum || last.header_sum->checksum == how.witnessed.header_sum)
+    return std::nullopt;
+  const Offset from = std::max(log.manifest->content().end, last.base);
+  return from < segments.end() ? std::optional(from) : std::nullopt;
+}
+
 }  // namespace
 
 Status LogLoader::load(LogTruncator& truncator) {
@@ -55,7 +78,7 @@ Status LogLoader::load(LogTruncator& truncator) {
                 shortage_of(loaded.error()));
   }
   Status restored = truncator.restore_active(how_.now_ms);
-  if (const auto from = restored ? start_of_changed_tail() : std::nullopt) {
+  if (const auto from = restored ? start_of_changed_tail(log_, how_) : std::nullopt) {
     warn("an offset or a leader epoch has changed since the crash; fetching the records from offset " +
          std::to_string(from->value) + " again");
     log_.damage.lower_status(LogStatus::kShort);
@@ -91,7 +114,7 @@ io::IoStatus LogLoader::load_files() {
   TRY(find_segments());
   if (listed_.manifest().restart) TRY(complete_restart());
 
-  const DirectoryFacts facts = read_facts();
+  const DirectoryFacts facts = read_facts(log_, how_, replayed_);
   LogManifest manifest = listed_.manifest();
   if (found != ManifestFile::Found::kCurrent) {
     TRY_ASSIGN(ImportedClues clues, read_clues(older, deleted_below));
@@ -101,16 +124,6 @@ io::IoStatus LogLoader::load_files() {
   TRY(apply_plan(manifest, mark));
   TRY(remove_replayed_marks(log_.files, names_));
   return remove_names(older.names);
-}
-
-DirectoryFacts LogLoader::read_facts() const {
-  DirectoryFacts facts{.clean_shutdown = how_.clean_shutdown,
-                       .recovery_point = how_.recovery_point,
-                       .journaled_end = std::max(how_.journaled_end, replayed_.end),
-                       .witnessed_end = how_.witnessed.end,
-                       .only_copy = how_.only_copy};
-  for (size_t i = 0; i < log_.segments.count(); ++i) facts.segments.push_back(log_.segments.listed(i));
-  return facts;
 }
 
 io::IoResult<ImportedClues> LogLoader::read_clues(const Format3Files& older, Offset deleted_below) {

@@ -39,7 +39,6 @@ class LogLoader {
   io::IoStatus find_segments();
   io::IoStatus remove_orphans();
   io::IoStatus complete_restart();
-  DirectoryFacts read_facts() const;
   io::IoResult<ImportedClues> read_clues(const Format3Files& older, Offset deleted_below);
   io::IoStatus apply_plan(const LogManifest& manifest, const ManifestMark& mark);
   io::IoStatus adopt_listed_epochs();
@@ -53,8 +52,6 @@ class LogLoader {
                                         const std::function<void(const ScannedBatch&)>& visit);
   JudgeRules recovery_rules(size_t index, LeaderEpoch epoch_before) const;
   bool ends_at_witness() const;
-  std::optional<Offset> start_of_changed_tail() const;
-  void keep_header_sum(Segment& segment, const HeaderSum& all, const HeaderSum& unlisted);
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   io::IoResult<bool> hole_after(size_t index, Offset next);

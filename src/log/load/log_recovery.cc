@@ -9,6 +9,21 @@
 
 namespace moldau {
 
+namespace {
+
+// The listed part keeps its listed sum, so that the next check notices what has changed there.
+void keep_header_sum(const LogParts& log, Segment& segment, const HeaderSum& all, const HeaderSum& unlisted) {
+  const ListedSegment* listed = log.manifest->content().find(segment.base);
+  const std::vector<DamagedRange> ranges = log.damage.in_segment(segment.base);
+  if (listed && listed->header_sum && listed->size <= segment.size &&
+      (ranges.empty() || ranges.back().end_byte <= listed->size))
+    segment.header_sum = *listed->header_sum + unlisted;
+  else
+    segment.header_sum = ranges.empty() ? std::optional(all) : std::nullopt;
+}
+
+}  // namespace
+
 bool LogLoader::report(int64_t bytes) {
   progress_.bytes_done += bytes;
   return !how_.progress || how_.progress(progress_);
@@ -271,30 +286,6 @@ io::IoStatus LogLoader::recover() {
   return {};
 }
 
-// After a crash, the witness has the header sum of the last segment. If that differs, nothing shows which unflushed batch has changed.
-std::optional<Offset> LogLoader::start_of_changed_tail() const {
-  const SegmentSet& segments = log_.segments;
-  const Segment& last =
-      segments[segments.count() - (segments.count() > 1 && segments.active().size == 0 ? 2 : 1)];
-  // The bytes are noted last, so they show that the sum belongs to this end.
-  if (how_.only_copy || segments.bytes() != how_.witnessed.bytes || how_.witnessed.header_sum == 0 ||
-      !last.header_sum || last.header_sum->checksum == how_.witnessed.header_sum)
-    return std::nullopt;
-  const Offset from = std::max(listed_.manifest().end, last.base);
-  return from < segments.end() ? std::optional(from) : std::nullopt;
-}
-
-// The listed part keeps its listed sum, so that the next check notices what has changed there.
-void LogLoader::keep_header_sum(Segment& segment, const HeaderSum& all, const HeaderSum& unlisted) {
-  const ListedSegment* listed = listed_.manifest().find(segment.base);
-  const std::vector<DamagedRange> ranges = log_.damage.in_segment(segment.base);
-  if (listed && listed->header_sum && listed->size <= segment.size &&
-      (ranges.empty() || ranges.back().end_byte <= listed->size))
-    segment.header_sum = *listed->header_sum + unlisted;
-  else
-    segment.header_sum = ranges.empty() ? std::optional(all) : std::nullopt;
-}
-
 // Whether the log ended exactly there, apart from a write that had not returned. A truncation notes no bytes.
 bool LogLoader::ends_at_witness() const {
   return !plan_.is_imported && how_.witnessed.bytes > 0 && how_.witnessed.end == plan_.known_end;
@@ -433,7 +424,7 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   }
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
   TRY(remove_damage(index, end));  // first, because the old index may be the evidence
-  keep_header_sum(segment, indexes.header_sum, unlisted);
+  keep_header_sum(log_, segment, indexes.header_sum, unlisted);
   TRY(keep_damage(index, indexes));
   auto written = write_indexes(segment, indexes);
   if (!written && (written.error().kind != io::IoError::Kind::kNoSpace || plan_.trusts_files))
