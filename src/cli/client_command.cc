@@ -95,6 +95,25 @@ void Session::warn_unresponsive(const std::set<BrokerId>& brokers, std::string_v
     warn(fmt::format("broker {} does not respond, so {} are missing", broker.value, missing));
 }
 
+void Session::conclude(std::string_view sentence, const Table& result) {
+  if (result.rows.empty() && format != Format::kJson) return;
+  if (is_read_by_person())
+    conclude(sentence);
+  else
+    print(out, format, result);
+}
+
+void Session::conclude(std::string_view sentence, const Description& result) {
+  if (is_read_by_person())
+    conclude(sentence);
+  else
+    print(out, format, result);
+}
+
+void Session::conclude(std::string_view sentence) {
+  if (is_read_by_person()) out << escape_controls(sentence) << '\n';
+}
+
 bool Session::confirm(std::string_view question) {
   out.flush();
   err << escape_controls(question) << " [y/N] " << std::flush;

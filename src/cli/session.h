@@ -7,6 +7,7 @@
 
 #include "base/time.h"
 #include "cli/client_names.h"
+#include "cli/phrases.h"
 #include "cli/report.h"
 #include "cli/schemas/schema_options.h"
 
@@ -42,6 +43,14 @@ struct Session {
   void warn_unresponsive(const std::set<BrokerId>& brokers, std::string_view missing);
   // On standard error, so that the output has the same form as that of a real run.
   void note_dry_run() { warn("dry run: nothing was changed"); }
+  // Whether the output goes to a terminal, and not as JSON.
+  bool is_read_by_person() const { return terminal && format == Format::kTable; }
+  // Ends a change. A person gets `sentence`, as in "Deleted topic orders."; a pipe and JSON get `result`.
+  // A table without rows means that nothing has changed: it gives no sentence, and is printed only as JSON.
+  void conclude(std::string_view sentence, const Table& result);
+  void conclude(std::string_view sentence, const Description& result);
+  // The same for a change whose result is worth reading and has been printed: only a person gets the sentence.
+  void conclude(std::string_view sentence);
   // Asks on standard error. Only "y" and "yes" agree.
   bool confirm(std::string_view question);
 };

@@ -101,6 +101,7 @@ Status create(Session& session, const CreateOptions& options) {
   TRY_ASSIGN(const auto reply, session.cluster.ask(request));
   Table table{"topics", {"topic", "id", "partitions", "replication_factor"}, {}};
   std::vector<std::string> created;
+  std::string layout;  // the same for all topics
   for (const auto& topic : reply->topics) {
     const bool there = static_cast<ErrorCode>(topic.error_code) == ErrorCode::kTopicAlreadyExists;
     if (there && options.if_not_exists) continue;
@@ -109,6 +110,9 @@ Status create(Session& session, const CreateOptions& options) {
       continue;
     }
     created.emplace_back(topic.name);
+    if (topic.num_partitions > 0)
+      layout = fmt::format(" with {} and replication factor {}",
+                           count_phrase(topic.num_partitions, "partition"), topic.replication_factor);
     if (const auto active = std::ssize(session.cluster.brokers());
         options.dry_run && options.replicas.empty() && topic.replication_factor > active)
       session.warn(
@@ -121,7 +125,12 @@ Status create(Session& session, const CreateOptions& options) {
   }
   if (!options.dry_run)
     warn_of_placeholders(session, wait_until_shown(session.cluster, created, std::not_fn(is_unknown)));
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  session.conclude(fmt::format("{} {}{}.", options.dry_run ? "Would create" : "Created",
+                               names_phrase("topic", created), layout),
+                   table);
+  if (created.empty() && session.exit_code == kDone)
+    session.conclude(fmt::format("Nothing was changed: the cluster already has {}.",
+                                 names_phrase("topic", options.names)));
   if (options.dry_run) session.note_dry_run();
   return {};
 }
@@ -321,7 +330,9 @@ Status alter(Session& session, const AlterOptions& options) {
     });
     warn_of_placeholders(session, shown);
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  session.conclude(fmt::format("{} {} to {}.", options.dry_run ? "Would grow" : "Grew",
+                               names_phrase("topic", grown), count_phrase(options.partitions, "partition")),
+                   table);
   if (options.dry_run) session.note_dry_run();
   return {};
 }
@@ -369,7 +380,10 @@ Status remove(Session& session, const DeleteOptions& options) {
       table.rows.push_back({deleted.emplace_back(name)});
   }
   wait_until_shown(session.cluster, deleted, is_unknown);
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  session.conclude(fmt::format("Deleted {}.", names_phrase("topic", deleted)), table);
+  if (deleted.empty() && session.exit_code == kDone)
+    session.conclude(fmt::format("Nothing was changed: the cluster does not have {}.",
+                                 names_phrase("topic", options.names)));
   return {};
 }
 
