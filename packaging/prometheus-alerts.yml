@@ -252,6 +252,17 @@ groups:
           summary: "Group {{ $labels.consumergroup }} has lag and commits nothing on {{ $value }} partitions of {{ $labels.topic }}."
           runbook: "docs/operate/alerts.md#clients"
 
+      # A group that replays old records has a high age too, but a falling one.
+      - alert: MoldauConsumerGroupBehind
+        expr: >-
+          moldau_consumergroup_oldest_unread_age_seconds > 900
+          and delta(moldau_consumergroup_oldest_unread_age_seconds[10m]) >= 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.consumergroup }} has left a record of {{ $labels.topic }} unread for {{ $value | humanizeDuration }}, and is not catching up."
+          runbook: "docs/operate/alerts.md#clients"
+
       - alert: MoldauMirrorStalled
         expr: moldau_mirrors_stalled > 0
         for: 5m

@@ -35,7 +35,8 @@ class Collector;
 
 namespace moldau::ports {
 class MirrorsPort;
-}
+class UnreadAgesPort;
+}  // namespace moldau::ports
 
 namespace moldau::api {
 
@@ -64,6 +65,7 @@ struct BrokerPorts {
   ports::LogDirsPort& log_dirs;
   ports::TransactionsPort& transactions;
   ports::ShareCoordinatorPort& share_coordinator;
+  ports::UnreadAgesPort* unread_ages = nullptr;  // null: all ages are unknown
 };
 
 // Requests of a lane that came before the cluster's id was known.

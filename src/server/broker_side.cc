@@ -204,13 +204,10 @@ void BrokerSide::build_partitions() {
       GroupCoordinator::Parts{runtime_, *partitions_, parts_.peers, *share_state_, options_.node_id,
                               options_.inter_broker_listener_name},
       coordinator_options(options_));
-  const GroupLag::Parts lag_parts{runtime_,
-                                  *groups_,
-                                  *partitions_,
-                                  parts_.peers,
-                                  *share_state_,
-                                  options_.node_id,
-                                  options_.inter_broker_listener_name};
+  unread_ages_ = std::make_unique<UnreadAges>(runtime_, *partitions_);
+  const GroupLag::Parts lag_parts{
+      runtime_,     *groups_,      *partitions_,     *unread_ages_,
+      parts_.peers, *share_state_, options_.node_id, options_.inter_broker_listener_name};
   group_lag_ = std::make_unique<GroupLag>(lag_parts);
   lag_recorder_ = std::make_unique<LagRecorder>(lag_parts);
   transactions_ = std::make_unique<TransactionCoordinator>(
@@ -553,6 +550,7 @@ void BrokerSide::close_logs(std::function<void(const Status&)> done) {
   group_lag_->close();
   lag_recorder_->close();
   // Each lane runs these before the tasks of the next step.
+  unread_ages_->close();
   shares_->close();
   dead_letters_->close();
   share_state_->close([] {});

@@ -14,6 +14,7 @@
 #include "coordinator/group/driver/group_coordinator.h"
 #include "coordinator/group/lag/group_lag.h"
 #include "coordinator/group/lag/lag_recorder.h"
+#include "coordinator/group/lag/unread_ages.h"
 #include "coordinator/share/driver/share_coordinator.h"
 #include "coordinator/share/driver/state_client.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
@@ -71,7 +72,8 @@ class BrokerSide final : public ImageSubscriber {
   // From on_running on: what runs beside requests.
   void start_upkeep();
   api::BrokerPorts ports() {
-    return {*partitions_, producer_ids_, *groups_, *log_dirs_, *transactions_, *share_coordinator_};
+    return {*partitions_,   producer_ids_,       *groups_,          *log_dirs_,
+            *transactions_, *share_coordinator_, unread_ages_.get()};
   }
   const TransactionCoordinator& transactions() const { return *transactions_; }
   share_state::Coordinator& share_coordinator() { return *share_coordinator_; }
@@ -144,6 +146,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<delivery::Shares> shares_;
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<mirror::Mirrors> mirrors_;
+  std::unique_ptr<UnreadAges> unread_ages_;
   std::unique_ptr<GroupLag> group_lag_;
   std::unique_ptr<LagRecorder> lag_recorder_;
   std::unique_ptr<TransactionCoordinator> transactions_;

@@ -1,11 +1,13 @@
 #include "api/data/offsets.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
 
 #include "api/access.h"
 #include "api/services.h"
+#include "ports/unread_ages.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
 
@@ -18,6 +20,9 @@ using protocol::OffsetForLeaderEpochRequest;
 using protocol::OffsetForLeaderEpochResponse;
 
 constexpr int32_t kConsumerReplicaId = -1, kDebuggingReplicaId = -2;
+// Of the ages in one request. Further ones stay unknown.
+constexpr size_t kMaxAges = 200'000;
+constexpr Duration kDefaultAgesTimeout = std::chrono::seconds(1), kMaxAgesTimeout = std::chrono::seconds(30);
 
 // The first version in which each special timestamp has its meaning; before that it is refused.
 bool timestamp_is_supported(WallMs timestamp, int16_t version) {
@@ -77,7 +82,33 @@ struct PendingOffsets {
   Buffer frame;  // names in `response` point into it
   ListOffsetsResponse response;
   std::vector<Place> places;
+  std::vector<ports::ConsumerPosition> unread;  // for all ages of the partitions at unread_places, in order
+  std::vector<Place> unread_places;
+  Duration ages_timeout{};
 };
+
+// For the partition of the last place.
+void add_unread(const TopicPartition& partition, const std::vector<int64_t>& offsets,
+                PendingOffsets& pending) {
+  if (offsets.empty() || pending.unread.size() + offsets.size() > kMaxAges) return;
+  pending.unread_places.push_back(pending.places.back());
+  for (const int64_t offset : offsets) pending.unread.push_back({partition, Offset(offset)});
+}
+
+void reply_with_ages(ports::UnreadAgesPort* port, Call call, std::unique_ptr<PendingOffsets> pending) {
+  if (!port || pending->unread.empty()) return call.reply(pending->response);
+  io::Lane& lane = call.lane();
+  std::vector<ports::ConsumerPosition> positions = std::move(pending->unread);
+  const Duration timeout = pending->ages_timeout;
+  port->find(lane, std::move(positions), timeout,
+             [call = std::move(call), pending = std::move(pending)](std::vector<int64_t> ages) mutable {
+               auto next = ages.begin();
+               for (const auto& [topic, partition] : pending->unread_places)
+                 for (int64_t& age : pending->response.topics[topic].partitions[partition].unread_ages_ms)
+                   age = *next++;
+               call.reply(pending->response);
+             });
+}
 
 std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& access,
                                      const ListOffsetsRequest& request, int16_t version,
@@ -98,6 +129,7 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& ac
         auto& answer = answered.partitions.emplace_back();
         answer.partition_index = partition.partition_index;
         answer.error_code = static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed);
+        answer.unread_ages_ms.assign(partition.unread_from.size(), ports::kUnknownAge);
       }
       continue;
     }
@@ -107,6 +139,7 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& ac
       if (repeated && !told.insert(key).second) continue;
       auto& answer = answered.partitions.emplace_back();
       answer.partition_index = partition.partition_index;
+      answer.unread_ages_ms.assign(partition.unread_from.size(), ports::kUnknownAge);
       const ErrorCode error = request.isolation_level < 0 || request.isolation_level > 1
                                   ? ErrorCode::kUnknownServerError
                                   : check_offset_query(known, partition, version, repeated);
@@ -122,6 +155,7 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& ac
                          request.replica_id != kConsumerReplicaId,
                          request.replica_id == kDebuggingReplicaId,
                          request.timeout_ms});
+      add_unread(queries.back().partition, partition.unread_from, pending);
     }
   }
   return queries;
@@ -147,10 +181,12 @@ void handle_list_offsets(Services& services, Call call) {
   pending->frame = call.take_frame();
   auto queries =
       plan(services.image(call.lane()), Access(services, call), *request, call.version(), *pending);
+  pending->ages_timeout =
+      request->timeout_ms > 0 ? std::min(from_ms(request->timeout_ms), kMaxAgesTimeout) : kDefaultAgesTimeout;
   io::Lane& lane = call.lane();
   services.broker->partitions.list_offsets(
       lane, std::move(queries),
-      [call = std::move(call),
+      [ages = services.broker->unread_ages, call = std::move(call),
        pending = std::move(pending)](std::vector<ports::OffsetAnswer> answers) mutable {
         for (size_t i = 0; i < answers.size(); ++i) {
           const auto [topic, partition] = pending->places[i];
@@ -160,7 +196,7 @@ void handle_list_offsets(Services& services, Call call) {
           answer.offset = answers[i].offset.value;
           answer.leader_epoch = answers[i].epoch.value;
         }
-        call.reply(pending->response);
+        reply_with_ages(ages, std::move(call), std::move(pending));
       });
 }
 

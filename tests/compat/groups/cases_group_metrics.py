@@ -71,7 +71,7 @@ def group_lag_is_reported_once_and_survives_a_stalled_leader(context):
         started = time.monotonic()
         assert group_series(brokers[1]) == expected([1], (10, 25, None))
         assert time.monotonic() - started < 5
-        assert metrics(brokers[2])[UNKNOWN] == 2
+        assert metrics(brokers[2])[UNKNOWN] == 3
     wait_until(lambda: group_series(*brokers.values()) == expected(brokers, (10, 25, 30)), 30, "all series again")
 
     brokers[3].kill9()

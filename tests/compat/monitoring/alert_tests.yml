@@ -181,6 +181,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="MoldauConsumerGroupStalled",job="c"}', value: 1}
 
+  - name: one group keeps up, one replays, one falls behind
+    interval: 1m
+    input_series:
+      - {series: 'moldau_consumergroup_oldest_unread_age_seconds{job="c",instance="a",consumergroup="quick",topic="t"}', values: 4x40}
+      - {series: 'moldau_consumergroup_oldest_unread_age_seconds{job="c",instance="a",consumergroup="replay",topic="t"}', values: 90000-1000x40}
+      - {series: 'moldau_consumergroup_oldest_unread_age_seconds{job="c",instance="a",consumergroup="slow",topic="t"}', values: 0+50x40}
+    promql_expr_test:
+      - {eval_time: 25m, expr: *firing, exp_samples: []}
+      - eval_time: 35m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauConsumerGroupBehind",job="c",instance="a"}', value: 1}
+
   - name: one range is repaired, one waits, one has no intact copy
     interval: 1m
     input_series:

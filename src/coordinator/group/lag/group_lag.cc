@@ -60,25 +60,26 @@ GroupLag::GroupLag(Parts parts)
       home_(runtime_.control_lane()),
       groups_(parts.groups),
       share_state_(parts.share_state),
+      unread_ages_(parts.unread_ages),
       lookup_parts_{home_, parts.partitions, parts.peers, parts.self, std::move(parts.listener)} {}
 
 void GroupLag::add_metrics(metrics::Registry& registry) {
   registry.add_async([this](const metrics::Scrape&, const metrics::Reply& reply) {
-    collect([reply](std::optional<Collected> result) {
+    collect(Detail::kAges, [reply](std::optional<Collected> result) {
       if (!result) return reply(nullptr);
       reply([found = *std::move(result)](metrics::PrometheusText& out) {
-        out.append(lag_text(found.groups, found.high_watermarks, kMaxTextBytes) +
+        out.append(lag_text(found.groups, found.high_watermarks, found.ages, kMaxTextBytes) +
                    group_states_text(found.groups) + streams_text(found.groups));
       });
     });
   });
 }
 
-void GroupLag::collect(Done done) {
+void GroupLag::collect(Detail detail, Done done) {
   ASSERT(!done_, "collections do not overlap");
   done_ = std::move(done);
   if (closed_ || !groups_.image()) return finish({});
-  sample();
+  sample(detail);
 }
 
 void GroupLag::close() {
@@ -87,8 +88,9 @@ void GroupLag::close() {
   finish({});
 }
 
-void GroupLag::sample() {
+void GroupLag::sample(Detail detail) {
   collection_ = std::make_unique<Collection>();
+  collection_->detail = detail;
   collection_->sampling_timer = home_.after(kStepTimeout, [this] { read_share_state(); });
   groups_.sample(collection_->sampling.guard([this](std::vector<GroupSample> groups) {
     std::ranges::move(groups, std::back_inserter(collection_->groups));
@@ -141,7 +143,24 @@ void GroupLag::drop_deleted_topics(HighWatermarks high_watermarks) {
         absl::erase_if(found, [&](const auto& entry) { return !image->topic(entry.first.topic_id); });
         return Collected{std::move(groups), std::move(found)};
       },
-      collection_->lifetime.guard([this](Collected result) { finish(std::move(result)); }));
+      collection_->lifetime.guard([this](Collected result) { read_ages(std::move(result)); }));
+}
+
+void GroupLag::read_ages(Collected result) {
+  if (collection_->detail != Detail::kAges) return finish(std::move(result));
+  const auto collected = std::make_shared<Collected>(std::move(result));
+  const auto image = groups_.image();
+  const auto on_ages = [this, collected](AgesByPosition ages) {
+    collected->ages = std::move(ages);
+    finish(std::move(*collected));
+  };
+  runtime_.pool().call(
+      home_,
+      [collected, image] { return lagging_positions(collected->groups, collected->high_watermarks, *image); },
+      collection_->lifetime.guard([this, image, on_ages](PositionsByLeader positions) {
+        collection_->ages.emplace(AgeLookup::Parts{lookup_parts_, unread_ages_, image}, std::move(positions),
+                                  kStepTimeout, on_ages);
+      }));
 }
 
 void GroupLag::finish(std::optional<Collected> result) {

@@ -4,9 +4,10 @@ namespace moldau {
 
 void LagRecorder::sample_after(Duration delay) {
   timer_ = runtime_.control_lane().after(delay, [this] {
-    lag_.collect(lifetime_.guard([this](std::optional<GroupLag::Collected> sample) {
-      add(std::move(sample).value_or(GroupLag::Collected{}));
-    }));
+    lag_.collect(GroupLag::Detail::kOffsets,
+                 lifetime_.guard([this](std::optional<GroupLag::Collected> sample) {
+                   add(std::move(sample).value_or(GroupLag::Collected{}));
+                 }));
   });
 }
 

@@ -64,8 +64,9 @@ int64_t fit_rows(std::vector<GroupRow>& rows, size_t max_bytes) {
     const size_t counts = row.group->share ? 3 : 1;
     Size sums{counts, counts * line}, partitions;
     for (const GroupSample::Topic& topic : row.group->topics) {
-      sums.series += 2;
-      sums.bytes += 2 * (line + topic.name.size());
+      const size_t of_topic = row.group->share ? 2 : 3;
+      sums.series += of_topic;
+      sums.bytes += of_topic * (line + topic.name.size());
       partitions.series += 2 * topic.offsets.size();
       partitions.bytes += 2 * topic.offsets.size() * (line + topic.name.size());
     }
@@ -107,6 +108,40 @@ int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, co
       });
       if (known)
         out.sample().label(row.label_name(), row.label).label("topic", topic.name).value(sum);
+      else
+        ++unknown;
+    }
+  }
+  return unknown;
+}
+
+Figure oldest_unread_ms(const GroupSample::Topic& topic, const HighWatermarks& ends,
+                        const AgesByPosition& ages) {
+  int64_t oldest = 0;
+  for (const GroupSample::Committed& committed : topic.offsets) {
+    const TopicPartition id{topic.id, committed.partition};
+    if (const auto end = ends.find(id); end != ends.end() && committed.offset >= end->second) continue;
+    const auto age = ages.find({id, committed.offset});
+    if (age == ages.end()) return std::nullopt;
+    oldest = std::max(oldest, age->second);
+  }
+  return oldest;
+}
+
+// Returns the number of series whose value is unknown.
+int64_t write_ages(PrometheusText& out, const std::vector<GroupRow>& rows, const HighWatermarks& ends,
+                   const AgesByPosition& ages) {
+  int64_t unknown = 0;
+  out.family("moldau_consumergroup_oldest_unread_age_seconds", "gauge",
+             "Age of the oldest record of a topic that a consumer group has yet to read");
+  for (const GroupRow& row : rows) {
+    if (!row.with_sums) continue;
+    for (const GroupSample::Topic& topic : row.group->topics) {
+      if (const Figure ms = oldest_unread_ms(topic, ends, ages))
+        out.sample()
+            .label(row.label_name(), row.label)
+            .label("topic", topic.name)
+            .value(static_cast<double>(*ms) / 1000);
       else
         ++unknown;
     }
@@ -216,7 +251,7 @@ std::string group_states_text(const std::vector<GroupSample>& groups) {
 }
 
 std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,
-                     size_t max_bytes) {
+                     const AgesByPosition& ages, size_t max_bytes) {
   std::vector<GroupRow> rows = rows_by_label(groups, false);
   const int64_t too_large = fit_rows(rows, max_bytes);
   PrometheusText out(4 << 10);
@@ -235,6 +270,7 @@ std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermark
                       if (end == high_watermarks.end()) return std::nullopt;
                       return end->second.value - committed.offset.value;
                     });
+  unknown += write_ages(out, rows, high_watermarks, ages);
   out.family("moldau_consumergroup_omitted_series", "gauge",
              "Consumer group series that this scrape leaves out");
   out.sample().label("reason", "size_limit").value(too_large);

@@ -6,6 +6,7 @@
 #include "coordinator/group/driver/high_watermark_lookup.h"
 #include "coordinator/group/driver/share_state_calls.h"
 #include "coordinator/group/group_sample.h"
+#include "coordinator/group/lag/age_lookup.h"
 
 namespace moldau {
 
@@ -19,10 +20,10 @@ void add_share_offsets(std::vector<GroupSample>& groups,
 // each remaining partition that has a leader, however many groups consume it.
 QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const ClusterImage& image);
 
-// A lag without a high watermark is left out, and so is the sum that it belongs to.
+// A lag without a high watermark is left out, and so is the sum that it belongs to. A topic's age needs those of all its partitions.
 // The series of partitions take at most `max_bytes`, and so do the others. A group's series of either kind fit whole or are left out.
 std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,
-                     size_t max_bytes);
+                     const AgesByPosition& ages, size_t max_bytes);
 
 std::string group_states_text(const std::vector<GroupSample>& groups);
 
