@@ -38,6 +38,7 @@ import figures_coordinators
 import figures_counts
 import figures_damage
 import figures_degraded
+import figures_groups
 import figures_idle
 import figures_leader_kill
 import figures_mirror
@@ -59,7 +60,7 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES, *figures_degraded.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
-           *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
+           *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
            *figures_scale.FIGURES, *figures_mirror.FIGURES, *figures_test_run.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "slow-sync", "cluster-slow-sync", "app", "cluster-app", "small-heap",

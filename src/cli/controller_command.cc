@@ -34,12 +34,8 @@ std::string text_of(const json::Value& object, std::string_view member) {
 }
 
 // "1h 2m", "3m 4s", "5.6s"
-std::string duration_text(const json::Value* ms) {
-  if (!ms || !ms->is_int64()) return "-";
-  const int64_t value = ms->get_int64(), s = value / 1000;
-  if (s < 60) return fmt::format("{}.{}s", s, value % 1000 / 100);
-  if (s < 3600) return fmt::format("{}m {}s", s / 60, s % 60);
-  return fmt::format("{}h {}m", s / 3600, s % 3600 / 60);
+std::string known_duration(const json::Value* ms) {
+  return ms && ms->is_int64() ? duration_text(ms->get_int64()) : "-";
 }
 
 // Gets a page if `at` is the admin port of the active controller. Otherwise the error is NOT_CONTROLLER and says why not.
@@ -154,7 +150,7 @@ void print_status(Session& session, const json::Value& status) {
   Description d;
   d.fields = {{"active_controller", text_of(status, "node_id")},
               {"epoch", text_of(status, "epoch")},
-              {"active_for", duration_text(json::find(&status, "active_ms"))},
+              {"active_for", known_duration(json::find(&status, "active_ms"))},
               {"log_end_offset", text_of(status, "log_end_offset")},
               {"committed_up_to", text_of(status, "committed_end_offset")},
               {"active_brokers", counted("brokers", "active")},
@@ -171,7 +167,7 @@ void print_status(Session& session, const json::Value& status) {
     d.fields.push_back({"healing_waits", text_of(&cause)});
   for (const json::Value& broker : json::elements(json::find(&status, "degraded_brokers")))
     d.fields.push_back({"degraded", "broker " + text_of(broker, "broker") + ", for " +
-                                        duration_text(json::find(&broker, "for_ms")) + ": " +
+                                        known_duration(json::find(&broker, "for_ms")) + ": " +
                                         text_of(broker, "cause")});
   for (const json::Value& broker : json::elements(json::find(&status, "demoted_brokers")))
     d.fields.push_back({"demoted", "broker " + text_of(&broker)});
@@ -180,8 +176,8 @@ void print_status(Session& session, const json::Value& status) {
   for (const json::Value& o : json::elements(json::find(&status, "operations")))
     running.rows.push_back({text_of(o, "operation"), subject_of(o),
                             text_of(o, json::find(&o, "reason") ? "reason" : "step"), progress_of(o),
-                            duration_text(json::find(&o, "running_ms")),
-                            duration_text(json::find(&o, "eta_ms")), text_of(o, "waits_for")});
+                            known_duration(json::find(&o, "running_ms")),
+                            known_duration(json::find(&o, "eta_ms")), text_of(o, "waits_for")});
   d.tables.push_back(std::move(running));
   print(session.out, session.format, d);
 }

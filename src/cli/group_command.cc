@@ -6,6 +6,8 @@
 #include "base/ascii.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
+#include "cli/times.h"
+#include "client/admin/group_figures.h"
 #include "client/groups.h"
 #include "client/share_offsets.h"
 #include "client/topics.h"
@@ -16,10 +18,43 @@
 namespace moldau::cli {
 namespace {
 
+// ---- lag
+
+// JSON has the unit in the name. A person gets it with the value.
+std::string age_name(const Session& session) {
+  return session.format == Format::kJson ? "oldest_unread_age_ms" : "oldest_unread";
+}
+
+Cell age_cell(std::optional<int64_t> age_ms) {
+  Cell cell(age_ms);
+  if (age_ms) cell.text = *age_ms == 0 ? "none" : duration_text(*age_ms);
+  cell.to_the_right = true;
+  return cell;
+}
+
+// Collects what the figures of one command lack, to print each warning once.
+class LagReading {
+ public:
+  explicit LagReading(Cluster& cluster) : brokers_(cluster) {}
+
+  BrokerRequests& brokers() { return brokers_; }
+  LagWarner warn() {
+    return [this](std::string sentence) { warnings_.insert(std::move(sentence)); };
+  }
+  void print_warnings(Session& session) {
+    for (const std::string& sentence : warnings_) session.warn(sentence);
+    session.warn_unresponsive(brokers_.unresponsive(), "some lags or ages");
+  }
+
+ private:
+  BrokerRequests brokers_;
+  std::set<std::string> warnings_;
+};
+
 // ---- list
 
 struct ListOptions {
-  std::string state, type;
+  std::string state, type, sort = "group";
 };
 
 // Only a warning, because a newer broker may have more states and types.
@@ -37,17 +72,35 @@ Status list(Session& session, const ListOptions& options) {
                 "NotReady", "Dead"});
   check_filter(session, "--type", options.type, {"classic", "consumer", "share", "streams"});
   std::vector<Error> failures;
-  TRY_ASSIGN(const auto groups, list_groups(session.cluster, failures));
+  TRY_ASSIGN(auto groups, list_groups(session.cluster, failures));
   for (const Error& error : failures) session.failed(error);
-  Table table{"groups", {"group", "type", "protocol", "state", "coordinator"}, {}};
+  std::erase_if(groups, [&options](const ListedGroup& group) {
+    return (!options.state.empty() && !equal_ignoring_case(options.state, group.state)) ||
+           (!options.type.empty() && !equal_ignoring_case(options.type, group.type));
+  });
+  LagReading reading(session.cluster);
+  GroupFigures figures(reading.brokers(), {}, reading.warn());
+  figures.read(groups);
+  figures.read_ages(groups);
+  if (options.sort != "group")
+    figures.sort(groups, options.sort == "lag" ? GroupOrder::kLag : GroupOrder::kAge);
+  Table table{"groups",
+              {"group", "type", "protocol", "state", "coordinator", "members", "lag", age_name(session)},
+              {}};
+  const auto known = [](const std::string& text) { return text.empty() ? Cell() : Cell(text); };
+  const auto number = [](std::optional<int64_t> value) {
+    Cell cell(value);
+    cell.to_the_right = true;
+    return cell;
+  };
   for (const ListedGroup& group : groups) {
-    if (!options.state.empty() && !equal_ignoring_case(options.state, group.state)) continue;
-    if (!options.type.empty() && !equal_ignoring_case(options.type, group.type)) continue;
-    const auto known = [](const std::string& text) { return text.empty() ? Cell() : Cell(text); };
-    table.rows.push_back(
-        {group.name, known(group.type), known(group.protocol), known(group.state), group.coordinator.value});
+    const TotalLag total = figures.lag(group);
+    table.rows.push_back({group.name, known(group.type), known(group.protocol), known(group.state),
+                          group.coordinator.value, number(figures.members(group)), number(total.lag),
+                          age_cell(total.age_ms)});
   }
   print(session.out, session.format, table);
+  reading.print_warnings(session);
   return {};
 }
 
@@ -72,47 +125,80 @@ Table tasks_table(const GroupInfo& group) {
   return table;
 }
 
-// What is committed or read, where the partitions end, and how much lies between. `total`: of the known lags.
-Result<Table> offsets_table(Session& session, const GroupInfo& group, int64_t& total) {
+std::string lag_summary(std::span<const PartitionLag> partitions) {
+  const TotalLag total = total_lag(partitions);
+  const auto unknown = std::ranges::count_if(
+      partitions, [](const PartitionLag& partition) { return partition.offset && !partition.lag; });
+  if (!total.lag) return unknown > 0 ? "the lag is unknown" : "no offsets yet";
+  std::string text = "no lag";
+  if (total.lagging_partitions > 0 && total.age_ms == 0)
+    text = "nothing to read: the lag is only transaction markers and aborted or removed records";
+  else if (total.lagging_partitions > 0)
+    text = fmt::format("{} behind in {} of {}", count_phrase(*total.lag, "record"), total.lagging_partitions,
+                       count_phrase(std::ssize(partitions), "partition"));
+  if (total.oldest)
+    text += fmt::format("; the oldest, in {}-{}, is {} old", total.oldest->name.topic,
+                        total.oldest->name.partition, duration_text(total.age_ms.value_or(0)));
+  if (unknown > 0) text += fmt::format("; the lag of {} is unknown", count_phrase(unknown, "partition"));
+  return text;
+}
+
+struct GroupProgress {
+  Table offsets;
+  std::vector<PartitionLag> lags;
+};
+
+// What is committed or read, where the partitions end, and how much lies between.
+Result<GroupProgress> read_progress(Session& session, const GroupInfo& group, LagReading& reading) {
   TRY_ASSIGN(const GroupOffsets offsets, group_offsets(session.cluster, group));
   for (const auto& [name, error] : offsets.errors) session.warn(error.message);
   const auto all = partitions_of_group(group, offsets);
   std::vector<OffsetQuery> queries;
   for (const auto& [name, partition] : all) queries.push_back({name.topic, name.partition, kLatest});
   TRY_ASSIGN(const auto ends, find_offsets(session.cluster, queries));
+  std::vector<PartitionLag> lags;
+  lags.reserve(all.size());
+  for (const auto& [name, partition] : all)
+    lags.push_back({name, partition.committed, offsets.lag(name, ends[lags.size()].known())});
+  read_ages(reading.brokers(), lags, reading.warn());
+
   Table table{
       "offsets", {"topic", "partition", "committed_offset", "end_offset", "lag", "member", "host"}, {}};
   if (group.is_share())
     table.columns = {"topic", "partition", "start_offset", "end_offset", "lag", "members"};
-  size_t next = 0;
+  table.columns.push_back(age_name(session));
   for (const auto& [name, partition] : all) {
-    const std::optional<int64_t> end = ends[next++].known();
-    const std::optional<int64_t> lag = offsets.lag(name, end);
-    total += lag.value_or(0);
-    if (group.is_share()) {
-      table.rows.push_back({name.topic, name.partition, Cell(partition.committed), Cell(end), Cell(lag),
-                            partition.member_count});
-      continue;
-    }
-    const GroupMember* member = partition.member ? &group.members[*partition.member] : nullptr;
-    table.rows.push_back({name.topic, name.partition, Cell(partition.committed), Cell(end), Cell(lag),
-                          member ? Cell(member->id) : Cell(), member ? Cell(member->host) : Cell()});
+    const size_t index = table.rows.size();
+    std::vector<Cell> row{name.topic, name.partition, Cell(partition.committed), Cell(ends[index].known()),
+                          Cell(lags[index].lag)};
+    if (group.is_share())
+      row.emplace_back(partition.member_count);
+    else if (partition.member)
+      row.insert(row.end(), {group.members[*partition.member].id, group.members[*partition.member].host});
+    else
+      row.resize(row.size() + 2);
+    row.push_back(age_cell(lags[index].age_ms));
+    table.rows.push_back(std::move(row));
   }
-  return table;
+  return GroupProgress{std::move(table), std::move(lags)};
 }
 
-Result<Description> describe_one(Session& session, const std::string& name) {
+Result<Description> describe_one(Session& session, const std::string& name, LagReading& reading) {
   TRY_ASSIGN(const GroupInfo group, describe_group(session.cluster, name));
-  int64_t lag = 0;
-  TRY_ASSIGN(auto offsets, offsets_table(session, group, lag));
+  TRY_ASSIGN(GroupProgress progress, read_progress(session, group, reading));
+  const TotalLag total = total_lag(progress.lags);
+  const std::string members =
+      group.members.empty() ? "no members" : count_phrase(std::ssize(group.members), "member");
   Description d;
-  d.fields = {{"group", group.name},
+  d.fields = {{"summary", fmt::format("{}; {}", lag_summary(progress.lags), members)},
+              {"group", group.name},
               {"type", group.type},
               {"state", group.state},
               {"assignor", group.assignor.empty() ? Cell() : Cell(group.assignor)},
               {"coordinator", group.coordinator.value},
-              {"lag", lag}};
-  d.tables.push_back(std::move(offsets));
+              {"lag", total.lag.value_or(0)},
+              {age_name(session), age_cell(total.age_ms)}};
+  d.tables.push_back(std::move(progress.offsets));
   d.tables.push_back(members_table(group));
   if (group.type == "streams") d.tables.push_back(tasks_table(group));
   return d;
@@ -126,14 +212,16 @@ Status describe(Session& session, std::vector<std::string> names) {
     for (const ListedGroup& group : groups) names.push_back(group.name);
   }
   std::vector<Description> out;
+  LagReading reading(session.cluster);
   for (const std::string& name : names) {
-    auto described = describe_one(session, name);
+    auto described = describe_one(session, name, reading);
     if (described)
       out.push_back(std::move(*described));
     else
       session.failed(described.error());
   }
   print(session.out, session.format, out);
+  reading.print_warnings(session);
   return {};
 }
 
@@ -141,6 +229,7 @@ Status describe(Session& session, std::vector<std::string> names) {
 
 Status remove(Session& session, const std::vector<std::string>& names) {
   Table table{"groups", {"group"}, {}};
+  std::vector<std::string> deleted;
   for (const std::string& name : names) {
     protocol::DeleteGroupsRequest request;
     request.groups_names = {name};
@@ -158,9 +247,10 @@ Status remove(Session& session, const std::vector<std::string>& names) {
     else if (error != ErrorCode::kNone)
       session.failed(answer_error(fmt::format("group {}", name), static_cast<int16_t>(error)));
     else
-      table.rows.push_back({name});
+      deleted.push_back(name);
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  for (const std::string& name : deleted) table.rows.push_back({name});
+  session.conclude(fmt::format("Deleted {}.", names_phrase("group", deleted)), table);
   return {};
 }
 
@@ -168,6 +258,12 @@ struct DeleteOffsetsOptions {
   std::string group;
   std::vector<std::string> topics;
 };
+
+void conclude_deletion(Session& session, const std::string& group, const Table& offsets) {
+  session.conclude(fmt::format("Deleted the offsets of group {} in {}.", group,
+                               count_phrase(std::ssize(offsets.rows), "partition")),
+                   offsets);
+}
 
 Status delete_share_topics(Session& session, const DeleteOffsetsOptions& options,
                            const std::map<TopicPartitionName, PartitionInfo>& partitions) {
@@ -185,7 +281,7 @@ Status delete_share_topics(Session& session, const DeleteOffsetsOptions& options
   Table table{"offsets", {"topic", "partition"}, {}};
   for (const auto& [name, info] : partitions)
     if (deleted.contains(name.topic)) table.rows.push_back({name.topic, name.partition});
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  conclude_deletion(session, options.group, table);
   return {};
 }
 
@@ -217,7 +313,7 @@ Status delete_offsets(Session& session, const DeleteOffsetsOptions& options) {
         table.rows.push_back({topic.name, partition.partition_index});
     }
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  conclude_deletion(session, options.group, table);
   return {};
 }
 
@@ -225,10 +321,16 @@ Status delete_offsets(Session& session, const DeleteOffsetsOptions& options) {
 
 void add_group_actions(CommandLine& line) {
   auto filter = std::make_shared<ListOptions>();
-  CLI::App& list_app = line.add("list", "list all groups", [filter](Session& s) { return list(s, *filter); });
+  CLI::App& list_app =
+      line.add("list", "list all groups with their lag", [filter](Session& s) { return list(s, *filter); });
   list_app.add_option("--state", filter->state, "list only groups in this state, such as Stable or Empty");
   list_app.add_option("--type", filter->type,
                       "list only groups of this type: classic, consumer, share or streams");
+  list_app
+      .add_option(
+          "--sort", filter->sort,
+          "order by group, or with the largest first by lag or by the age of the oldest unread record")
+      ->check(CLI::IsMember({"group", "lag", "age"}));
 
   auto shown = std::make_shared<std::vector<std::string>>();
   line.add("describe", "show the state, members, offsets and lag of groups",

@@ -71,6 +71,30 @@ Status check(const ResetOptions& options) {
   return {};
 }
 
+// Every group that a coordinator has described has a state.
+bool exists(const GroupInfo& group) {
+  return !group.state.empty();
+}
+
+// The creation of a group also reaches a script's log, because a mistyped id leaves the intended group as it was.
+void conclude_reset(Session& session, const GroupInfo& group, bool executed, size_t changed) {
+  const std::string partitions = count_phrase(static_cast<int64_t>(changed), "partition");
+  if (!executed) {
+    if (!exists(group) && changed > 0)
+      session.warn(fmt::format("group {} does not exist, so --execute would create it", group.name));
+    session.warn("dry run: nothing was changed; add --execute to commit these offsets");
+  } else if (changed == 0) {
+    session.conclude("Nothing was changed.");
+  } else if (exists(group)) {
+    session.conclude(fmt::format("Reset group {} in {}.", group.name, partitions));
+  } else if (session.is_read_by_person()) {
+    session.conclude(
+        fmt::format("Group {} did not exist and was created, with offsets in {}.", group.name, partitions));
+  } else {
+    session.warn(fmt::format("group {} did not exist and was created", group.name));
+  }
+}
+
 // A group that isn't there is made by the commit, as with Kafka's tool.
 Result<GroupInfo> inactive_group(Cluster& cluster, const ResetOptions& options) {
   const std::string& name = options.group;
@@ -91,6 +115,8 @@ Status reset(Session& session, const ResetOptions& options) {
   TRY(check(options));
   TRY_ASSIGN(const auto time, wanted_time(session, options));
   TRY_ASSIGN(const GroupInfo group, inactive_group(session.cluster, options));
+  if (options.all_topics && !exists(group))
+    session.warn(fmt::format("group {} does not exist, so --all-topics selects nothing", group.name));
   TRY_ASSIGN(const GroupOffsets offsets, group_offsets(session.cluster, group));
   TRY_ASSIGN(const auto names, chosen_partitions(session.cluster, options, offsets));
   TRY(offsets.check_known(names));
@@ -110,7 +136,7 @@ Status reset(Session& session, const ResetOptions& options) {
   const auto store = group.is_share() ? alter_share_offsets : commit_offsets;
   if (options.execute && !wanted.empty()) TRY(store(session.cluster, options.group, wanted));
   print(session.out, session.format, table);
-  if (!options.execute) session.warn("dry run: nothing was changed; add --execute to commit these offsets");
+  conclude_reset(session, group, options.execute, wanted.size());
   return {};
 }
 

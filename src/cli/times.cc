@@ -142,6 +142,14 @@ std::optional<int64_t> parse_short_duration_ms(std::string_view text) {
   return text.empty() ? std::optional(total) : std::nullopt;
 }
 
+std::string duration_text(int64_t ms) {
+  const int64_t s = ms / 1000, h = s / 3600;
+  if (s < 60) return fmt::format("{}.{}s", s, ms % 1000 / 100);
+  if (s < 3600) return fmt::format("{}m {}s", s / 60, s % 60);
+  if (h < 48) return fmt::format("{}h {}m", h, s % 3600 / 60);
+  return fmt::format("{}d {}h", h / 24, h % 24);
+}
+
 std::string time_text(WallMs time) {
   if (time < 0) return "-";
   constexpr WallMs kYear10000 = 253'402'300'800'000;

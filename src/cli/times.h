@@ -14,6 +14,8 @@ std::optional<WallMs> parse_time(std::string_view text);
 std::optional<int64_t> parse_duration_ms(std::string_view text);
 // 90s, 1h30m: whole numbers of w, d, h, m, s and ms, in this order; milliseconds.
 std::optional<int64_t> parse_short_duration_ms(std::string_view text);
+// 4.2s, 5m 3s, 2h 10m, 3d 4h.
+std::string duration_text(int64_t ms);
 std::string time_text(
     WallMs time);  // 2026-11-30T12:00:00.000Z; "-" for none; @milliseconds after the year 9999
 

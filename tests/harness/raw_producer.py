@@ -18,8 +18,8 @@ class RawProducer:
         self._request("FindCoordinator", 3, {"key": name, "key_type": 1})
         self._adopt(self._request("InitProducerId", 5, {"transactional_id": name, "transaction_timeout_ms": timeout_ms}))
 
-    def send(self, value):
-        records = batch([value], attributes=TRANSACTIONAL, base_sequence=self.sequence, **self.ids)
+    def send(self, value, timestamp=0):
+        records = batch([value], timestamp, attributes=TRANSACTIONAL, base_sequence=self.sequence, **self.ids)
         self._request("Produce", 12, produce(self.topic, records, transactional_id=self.name),
                       lambda response: response["responses"][0]["partition_responses"][0])
         self.sequence += 1

@@ -13,7 +13,7 @@ Result<std::set<BrokerId>> BrokerRequests::coordinators(std::string_view topic, 
                                                         Warnings& warnings) {
   protocol::MetadataRequest request;
   request.topics->emplace_back().name = topic;
-  TRY_ASSIGN(const auto reply, cluster_.metadata(std::move(request)));
+  TRY_ASSIGN(const auto reply, cluster().metadata(std::move(request)));
   std::set<BrokerId> ids;
   for (const auto& found : reply->topics) {
     const auto error = static_cast<ErrorCode>(found.error_code);

@@ -122,21 +122,4 @@ Result<client::GroupOffsets> read_group_offsets(BrokerRequests& brokers, const c
   return client::GroupOffsets{std::move(committed)};
 }
 
-void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warnings) {
-  std::vector<client::OffsetQuery> queries;
-  for (const auto& [topic, partitions] : ends)
-    for (const auto& [index, end] : partitions) queries.push_back({topic, index, client::kLatest});
-  const auto found = client::find_offsets_once(brokers.cluster(), queries, brokers.unresponsive());
-  if (!found) return warnings.add("The end offsets are missing: " + found.error().message);
-  auto next = found->begin();
-  for (auto& [topic, partitions] : ends) {
-    for (auto& [index, end] : partitions) {
-      if (next->error == ErrorCode::kLeaderNotAvailable)
-        warnings.add("Some partitions have no leader, so their lag is missing.");
-      end = (next++)->known();
-    }
-  }
-  warnings.add_unresponsive(brokers.unresponsive(), "offsets");
-}
-
 }  // namespace moldau::console

@@ -1,4 +1,4 @@
-// Reads one group from its coordinator, and the ends of logs. Creates nothing, and waits only for the cluster's short timeout.
+// Reads one group from its coordinator. Creates nothing, and waits only for the cluster's short timeout.
 #pragma once
 #include <map>
 #include <string>
@@ -22,10 +22,5 @@ Result<client::GroupInfo> read_existing_group(const Call& call, BrokerRequests& 
 
 // Those of the topics that the user may describe.
 Result<client::GroupOffsets> read_group_offsets(BrokerRequests& brokers, const client::GroupInfo& group);
-
-// High watermarks by topic and partition.
-using EndOffsets = std::map<std::string, std::map<int32_t, std::optional<int64_t>>, std::less<>>;
-// Fills in the partitions that `ends` names. One that is deleted, forbidden or offline stays without a value.
-void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warnings);
 
 }  // namespace moldau::console
