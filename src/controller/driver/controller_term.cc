@@ -124,6 +124,16 @@ void ControllerTerm::register_after_upgrade() {
             "the registration of this controller");
 }
 
+void ControllerTerm::note_fencing(const Cause& cause, bool was_fenced) {
+  const BrokerRegistration* broker = replay_.image().broker(cause.node);
+  if (!broker || !broker->fenced)
+    fencings_.erase(cause.node);
+  else if (!was_fenced)
+    fencings_[cause.node] = {now(), cause.operation};
+  else if (cause.operation == Operation::kBrokerRegistration)
+    fencings_[cause.node].cause = cause.operation;
+}
+
 Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) {
   const Result<Offset> end = raft_.append(epoch_, batch);
   if (!end) {
@@ -133,6 +143,8 @@ Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) 
   Offset offset = *end - static_cast<int64_t>(batch.size() - 1);
   derived_.set_now(now());
   const WallMs at = runtime_.clock().wall_ms();
+  const BrokerRegistration* subject = replay_.image().broker(cause.node);
+  const bool was_fenced = subject && subject->fenced;
   for (Bytes record : batch) {
     derived_.begin_record(record, offset, at, cause);
     derived_.changes.begin_record(record);
@@ -141,6 +153,7 @@ Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) 
     ++offset;
   }
   applied_end_ = offset;
+  note_fencing(cause, was_fenced);
   for (const auto& [broker, count] : std::exchange(derived_.only_replica_elections, {}))
     runtime_.logger().limited(
         io::Level::kWarn, kComponent,
@@ -251,6 +264,7 @@ ControllerStatus ControllerTerm::status() {
                   .last_refused = {last_refused_.begin(), last_refused_.end()},
                   .crashes = crashes_,
                   .last_crashes = {last_crashes_.begin(), last_crashes_.end()},
+                  .fencings = fencings_,
                   .healing = healer_.status()},
                  now());
 }

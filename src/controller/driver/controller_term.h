@@ -137,6 +137,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   };
 
   Status append(std::span<const Bytes> batch, const Cause& cause);
+  void note_fencing(const Cause& cause, bool was_fenced);
   void log_when_committed(std::vector<std::string> lines, std::string_view why);
   void register_after_upgrade();
   void resign_soon(std::string why);
@@ -173,6 +174,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   std::deque<std::string> last_refused_;  // at most kMostRefusedShown
   int64_t crashes_ = 0;
   std::deque<DetectedCrash> last_crashes_;  // at most kMaxCrashesShown
+  std::map<BrokerId, Fencing> fencings_;
   io::Timer session_timer_;
 };
 

@@ -2,6 +2,7 @@
 // its step, how far it is, and what it waits for. The lane takes what only it knows, in bounded time (`observe`); the long
 // way through all replicas goes over a published image, elsewhere (`status_json`). Pure.
 #pragma once
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +29,13 @@ struct DetectedCrash {
   std::string evidence;
 };
 
+// What the active controller has seen of a fenced broker.
+struct Fencing {
+  std::optional<Instant> at;  // none: an earlier controller fenced it
+  Operation cause =
+      Operation::kBrokerFailure;  // kBrokerRegistration: a process has registered and is still starting
+};
+
 struct ControllerTermFacts {
   LeaderEpoch epoch{-1};
   Instant active_since{};
@@ -37,6 +45,7 @@ struct ControllerTermFacts {
   std::vector<std::string> last_refused;  // at most kMostRefusedShown, the newest last
   int64_t crashes = 0;
   std::vector<DetectedCrash> last_crashes;  // at most kMaxCrashesShown, the newest last
+  std::map<BrokerId, Fencing> fencings;
   HealingStatus healing;
 };
 

@@ -219,6 +219,35 @@ class Operations {
   json::Object current_;
 };
 
+// ---- fenced brokers
+
+std::string_view fencing_cause(const BrokerRegistration& broker, const Fencing* fencing) {
+  if (!fencing) return broker.in_controlled_shutdown ? "shutdown" : "unknown";
+  switch (fencing->cause) {
+    case Operation::kBrokerCrash: return "crash";
+    case Operation::kBrokerFailure: return "no_heartbeat";
+    case Operation::kControlledShutdown: return "shutdown";
+    case Operation::kFencing: return "own_request";
+    case Operation::kBrokerRegistration: return "starting";
+    default: return "unknown";
+  }
+}
+
+json::Array fenced_brokers_json(const ControllerStatus& status, const ClusterImage& image) {
+  const Instant now = status.term.active_since + status.active_for;
+  json::Array out;
+  image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+    if (!broker.fenced) return;
+    const auto known = status.term.fencings.find(id);
+    const Fencing* fencing = known == status.term.fencings.end() ? nullptr : &known->second;
+    out.push_back(json::Object{
+        {"broker", id.value},
+        {"cause", fencing_cause(broker, fencing)},
+        {"for_ms", fencing && fencing->at ? json::Value(ms(now - *fencing->at)) : json::Value()}});
+  });
+  return out;
+}
+
 // ---- a partition's history
 
 json::Object shape_json(const PartitionShape& shape) {
@@ -347,6 +376,7 @@ std::string status_json(const ControllerStatus& status, const ClusterImage& imag
     degraded.push_back(
         json::Object{{"broker", broker.id.value}, {"cause", broker.cause}, {"for_ms", to_ms(broker.lasts)}});
   out["degraded_brokers"] = std::move(degraded);
+  out["fenced_brokers"] = fenced_brokers_json(status, image);
   json::Array demoted;
   for (const BrokerId id : status.demoted) demoted.push_back(id.value);
   out["demoted_brokers"] = std::move(demoted);
