@@ -381,7 +381,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/from"}
         - {$ref: "#/components/parameters/limit"}
-        - {name: sort, in: query, description: "`lag` puts the largest first. Default: id.", schema: {enum: [id, lag]}}
+        - {name: sort, in: query, description: "`lag` and `age`, that of the oldest unread record, put the largest first. Default: id.", schema: {enum: [id, lag, age]}}
         - {name: topic, in: query, description: Only groups with offsets or members on this topic. `members` and `lag` then count only this topic., schema: {type: string}}
         - {name: search, in: query, description: A part of the id. The case of ASCII letters is ignored., schema: {type: string}}
       responses:
@@ -1132,6 +1132,9 @@ components:
         scanned: {type: integer, description: Records that were read.}
         warnings: {$ref: "#/components/schemas/Warnings"}
 
+    UnreadAge:
+      type: [integer, "null"]
+      description: The age of the oldest unread record by its timestamp, or 0 if there is none. Null if it is unknown, as on Apache Kafka.
     GroupList:
       type: object
       required: [matching, groups, warnings]
@@ -1141,7 +1144,7 @@ components:
           type: array
           items:
             type: object
-            required: [id, type, state, coordinator, members, lag]
+            required: [id, type, state, coordinator, members, lag, oldest_unread_age_ms]
             properties:
               id: {type: string}
               type: {type: string}
@@ -1149,6 +1152,7 @@ components:
               coordinator: {type: integer}
               members: {type: [integer, "null"]}
               lag: {type: [integer, "null"]}
+              oldest_unread_age_ms: {$ref: "#/components/schemas/UnreadAge"}
         warnings: {$ref: "#/components/schemas/Warnings"}
     Assignment:
       type: array
@@ -1160,7 +1164,7 @@ components:
           partitions: {$ref: "#/components/schemas/Ids"}
     Group:
       type: object
-      required: [id, type, state, assignor, coordinator, members, offsets, lag, warnings]
+      required: [id, type, state, assignor, coordinator, members, offsets, lag, oldest_unread_age_ms, warnings]
       properties:
         id: {type: string}
         type: {type: string}
@@ -1192,15 +1196,17 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, committed, end_offset, lag, member]
+            required: [topic, partition, committed, end_offset, lag, oldest_unread_age_ms, member]
             properties:
               topic: {type: string}
               partition: {type: integer}
               committed: {type: [integer, "null"]}
               end_offset: {type: [integer, "null"]}
               lag: {type: [integer, "null"]}
+              oldest_unread_age_ms: {$ref: "#/components/schemas/UnreadAge"}
               member: {type: [integer, "null"], description: An index into `members`.}
         lag: {type: [integer, "null"], description: The sum of the known lags. Null if none is known.}
+        oldest_unread_age_ms: {$ref: "#/components/schemas/UnreadAge"}
         warnings: {$ref: "#/components/schemas/Warnings"}
     RebalanceList:
       type: object
@@ -1336,6 +1342,15 @@ components:
           properties:
             count: {type: integer}
             last: {type: array, items: {type: string}}
+        fenced_brokers:
+          type: array
+          items:
+            type: object
+            required: [broker, cause, for_ms]
+            properties:
+              broker: {type: integer}
+              cause: {enum: [crash, no_heartbeat, shutdown, own_request, starting, unknown]}
+              for_ms: {type: [integer, "null"], description: Null if an earlier controller fenced the broker.}
         demoted_brokers: {type: array, items: {type: integer}}
         degraded_brokers:
           type: array

@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import { call, setToken } from "./api/client";
 import { ConsoleContext, paceFor } from "./api/context";
 import type { Api } from "./api/types";
+import { HealthProvider } from "./api/use_health";
 import { usePoll } from "./api/use_poll";
 import { useRights } from "./api/use_rights";
 import { type Address, href, parseAddress } from "./lib/address";
@@ -17,6 +18,7 @@ import { ControllerPage } from "./pages/controller/controller";
 import { GroupPage } from "./pages/groups/group";
 import { GroupsPage } from "./pages/groups/groups";
 import { TransactionsPage } from "./pages/groups/transactions";
+import { OutageBanner } from "./pages/overview/health";
 import { OverviewPage } from "./pages/overview/overview";
 import { TopicPage } from "./pages/topics/topic";
 import { TopicsPage } from "./pages/topics/topics";
@@ -79,7 +81,8 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
   const { restriction } = session;
   const cluster = useRights("/cluster/permissions", "the cluster", restriction);
   const state = useMemo(() => ({ restriction, paceMs, cluster }), [restriction, paceMs, cluster]);
-  const waits = !useLanding(cluster) && session.user !== null && !address.path.length;
+  const isOverview = !address.path.length;
+  const waits = !useLanding(cluster) && session.user !== null && isOverview;
 
   // After a link to another page, the keyboard and screen readers go on at its start. Tabs of one page keep the focus.
   const page = address.path.slice(0, ["topics", "brokers"].includes(address.path[0] ?? "") ? 2 : 1).join("/");
@@ -138,7 +141,10 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
           </footer>
         </aside>
         <main ref={main} tabIndex={-1}>
-          {waits ? <Loading /> : <Page address={address} />}
+          <HealthProvider insists={isOverview && !waits}>
+            {!isOverview && <OutageBanner />}
+            {waits ? <Loading /> : <Page address={address} />}
+          </HealthProvider>
         </main>
       </div>
     </ConsoleContext.Provider>

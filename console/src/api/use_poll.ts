@@ -15,8 +15,8 @@ export interface Polled<T> {
   refresh: () => void;
 }
 
-/** Repeats a GET, by default at the pace that suits the cluster's size. An interval of null repeats it only after errors. */
-export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> {
+/** Repeats a GET, by default at the pace that suits the cluster's size. An interval of null repeats it only after errors. A path of null requests nothing. */
+export function usePoll<T>(path: string | null, intervalMs?: number | null): Polled<T> {
   const [state, setState] = useState<{ path?: string; data?: T | undefined; error?: ApiError }>({});
   const [round, setRound] = useState(0);
   const { paceMs } = useContext(ConsoleContext);
@@ -26,6 +26,7 @@ export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> 
   useEffect(
     () =>
       repeat(async (signal) => {
+        if (path === null) return null;
         const show = (error: ApiError): void => {
           if (!signal.aborted)
             setState((last) => ({

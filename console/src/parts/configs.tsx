@@ -141,6 +141,7 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
     },
     {
       title: "Source",
+      class: "minor",
       cell: (config) => (
         <Badge tone={isOwn(config) ? "info" : "plain"}>
           {owner.kind === "cluster" && !isOwn(config) ? "Not set" : sourceLabel(config.source)}

@@ -4,9 +4,21 @@ import { useEffect } from "preact/hooks";
 import { links } from "../lib/address";
 import { visible } from "../lib/format";
 
-/** Text that a user chose. */
+const MAX_UNBROKEN = 18; // characters
+const MAX_WORDS = 32;
+
+/** Text that a user chose. A short one stays on one line. A longer one breaks between its words if it can. */
 export function Name({ text }: { text: string }): VNode {
-  return text ? <bdi class="name">{visible(text)}</bdi> : <span class="muted">(empty)</span>;
+  if (!text) return <span class="muted">(empty)</span>;
+  const shown = visible(text);
+  if (shown.length <= MAX_UNBROKEN) return <bdi class="name unbroken">{shown}</bdi>;
+  const words = shown.split(/(?<=[._/])(?=[a-z])/i, MAX_WORDS);
+  return (
+    <bdi class="name">
+      {words.flatMap((word, i) => (i ? [<wbr key={i} />, word] : word))}
+      {shown.slice(words.join("").length)}
+    </bdi>
+  );
 }
 
 export function TopicLink({ topic }: { topic: string }): VNode {

@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { time, UNKNOWN } from "../lib/format";
+import { timeTicks } from "../lib/ticks";
 import { watchTheme } from "./theme";
 
 const HEIGHT = 140;
@@ -84,7 +85,7 @@ function options(
       {
         ...axis,
         size: 26,
-        space: 80,
+        splits: (plot, _, from, to) => timeTicks(from, to, plot.bbox.width / devicePixelRatio),
         grid: { show: false },
         values: (_, at) => at.map((s) => time(s * 1000).slice(11, at.some((tick) => tick % 60) ? 19 : 16)),
       },

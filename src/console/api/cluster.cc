@@ -16,7 +16,9 @@ namespace {
 
 using QuorumPartition = protocol::DescribeQuorumResponse::PartitionData;
 
-json::Object quorum_to_json(const QuorumPartition& quorum) {
+constexpr int64_t kSilentObserverMs = 2000;  // an observer fetches twice a second
+
+json::Object quorum_to_json(const QuorumPartition& quorum, const ClusterImage& image) {
   using Member = protocol::DescribeQuorumResponse::ReplicaState;
   // The leader reports its present time as its own last fetch.
   const auto found = std::ranges::find(quorum.current_voters, quorum.leader_id, &Member::replica_id);
@@ -31,6 +33,11 @@ json::Object quorum_to_json(const QuorumPartition& quorum) {
   json::Array members;
   for (const bool voter : {true, false}) {
     std::vector<Member> sorted = voter ? quorum.current_voters : quorum.observers;
+    // The leader remembers an observer for five minutes, also one that has been removed from the cluster.
+    std::erase_if(sorted, [&](const Member& member) {
+      return !voter && !image.broker(BrokerId(member.replica_id)) &&
+             ms_between(member.last_fetch_timestamp, leader.last_fetch_timestamp) > kSilentObserverMs;
+    });
     std::ranges::sort(sorted, {}, &Member::replica_id);
     for (const Member& member : sorted)
       members.push_back(json::Object{
@@ -45,17 +52,17 @@ json::Object quorum_to_json(const QuorumPartition& quorum) {
           {"members", std::move(members)}};
 }
 
-json::Value quorum_or_warning(client::Cluster& cluster, Warnings& warnings) {
+json::Value quorum_or_warning(const Call& call, Warnings& warnings) {
   protocol::DescribeQuorumRequest request;
   request.topics.push_back({kClusterMetadataTopic, {{0}}});
-  const auto reply = ask_controller_briefly(cluster, request);
+  const auto reply = ask_controller_briefly(call.cluster, request);
   ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
   if (error == ErrorCode::kNone) {
     const auto& topics = reply->message.topics;
     error = topics.empty() || topics.front().partitions.empty()
                 ? ErrorCode::kUnknownServerError
                 : static_cast<ErrorCode>(topics.front().partitions.front().error_code);
-    if (error == ErrorCode::kNone) return quorum_to_json(topics.front().partitions.front());
+    if (error == ErrorCode::kNone) return quorum_to_json(topics.front().partitions.front(), call.image);
   }
   if (error == ErrorCode::kClusterAuthorizationFailed)
     warnings.add("You may not describe the cluster, so the quorum is not shown.");
@@ -91,7 +98,7 @@ Result<json::Object> get_cluster(const Call& call) {
     brokers.push_back(std::move(one));
   }
   Warnings warnings;
-  json::Value quorum = quorum_or_warning(call.cluster, warnings);
+  json::Value quorum = quorum_or_warning(call, warnings);
   return json::Object{{"cluster_id", registered->cluster_id},
                       {"brokers", std::move(brokers)},
                       {"topics", counts.topics - counts.internal_topics},

@@ -50,7 +50,7 @@ def test_take_the_picture(context: Context) -> None:
     with console_of(cluster.brokers[shown]) as page:
         expect(region(page, "Health")).to_contain_text("The cluster is healthy")
         load = WavingLoad(cluster)
-        load.run(95)  # with over 145 s in all, the time axes may have no label
+        load.run(95)
         cluster.brokers[stopped].stop()
         load.run(35)
         expect(region(page, "Health").get_by_role("heading")).to_have_text(f"Broker {stopped} is down.")

@@ -1,16 +1,19 @@
 import type { VNode } from "preact";
 import { FAST_PACE_MS } from "../../api/context";
 import type { Api } from "../../api/types";
+import { useConfirmed } from "../../api/use_health";
 import { usePoll } from "../../api/use_poll";
 import { type Address, href, links } from "../../lib/address";
 import { hostAndPort, UNKNOWN } from "../../lib/format";
 import { Configs } from "../../parts/configs";
 import { Facts, Name, PageHeader, Tabs } from "../../parts/layout";
-import { Empty, Loaded } from "../../parts/states";
-import { BrokerState, useConfirmed } from "./brokers";
+import { ReassignButton } from "../../parts/reassign";
+import { Loaded } from "../../parts/states";
+import { BrokerState } from "./brokers";
 import { Clients } from "./clients";
 import { Decommission } from "./decommission";
 import { Disks } from "./disks";
+import { Fenced } from "./fenced";
 
 function Version({ path }: { path: string }): VNode {
   const { data } = usePoll<Api["BrokerVersion"]>(`${path}/version`);
@@ -33,7 +36,7 @@ function Status({ path, address }: { path: string; address: Address }): VNode {
             ]}
           />
           {broker.fenced ? (
-            <Empty title="This broker is fenced">Its disks and clients are shown while it runs.</Empty>
+            <Fenced id={broker.id} />
           ) : (
             <>
               <Disks path={path} />
@@ -51,7 +54,9 @@ export function BrokerPage({ id, address }: { id: string; address: Address }): V
   const path = `/brokers/${encodeURIComponent(id)}`;
   return (
     <>
-      <PageHeader title={`Broker ${id}`} parent={{ label: "Brokers", href: href(["brokers"]) }} />
+      <PageHeader title={`Broker ${id}`} parent={{ label: "Brokers", href: href(["brokers"]) }}>
+        <ReassignButton />
+      </PageHeader>
       <Tabs
         tabs={[
           { label: "Status", href: links.broker(id), current: tab === undefined },

@@ -1,18 +1,15 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
+import { useConfirmed } from "../../api/use_health";
 import { usePoll } from "../../api/use_poll";
 import { links } from "../../lib/address";
 import { bytes, hostAndPort, integer, UNKNOWN } from "../../lib/format";
 import { Name, PageHeader } from "../../parts/layout";
+import { ReassignButton } from "../../parts/reassign";
 import { Badge, Loaded } from "../../parts/states";
 import { type Column, PagedTable } from "../../parts/table";
 
 type Broker = Api["Cluster"]["brokers"][number];
-
-/** Only an active controller fences a broker that is down. */
-export function useConfirmed(): boolean {
-  return usePoll<Api["Health"]>("/health").data?.controller !== null;
-}
 
 export function BrokerState({ broker, confirmed }: { broker: Api["Broker"]; confirmed: boolean }): VNode {
   if (broker.fenced) return <Badge tone="bad">Fenced</Badge>;
@@ -24,10 +21,10 @@ function leastFreeBytes({ log_dirs: dirs }: Broker): number | null {
 }
 
 const columns = (confirmed: boolean): Column<Broker>[] => [
-  { title: "Broker", cell: ({ id }) => <a href={links.broker(id)}>Broker {id}</a> },
+  { title: "Broker", class: "unbroken", cell: ({ id }) => <a href={links.broker(id)}>Broker {id}</a> },
   { title: "State", cell: (broker) => <BrokerState broker={broker} confirmed={confirmed} /> },
-  { title: "Address", cell: (broker) => <Name text={hostAndPort(broker)} /> },
-  { title: "Rack", cell: ({ rack }) => (rack === null ? UNKNOWN : <Name text={rack} />) },
+  { title: "Address", class: "minor", cell: (broker) => <Name text={hostAndPort(broker)} /> },
+  { title: "Rack", class: "minor", cell: ({ rack }) => (rack === null ? UNKNOWN : <Name text={rack} />) },
   { title: "Least free disk space", class: "number", cell: (broker) => bytes(leastFreeBytes(broker)) },
 ];
 /** They would be too low for a user who sees only some topics. */
@@ -41,7 +38,9 @@ export function BrokersPage(): VNode {
   const confirmed = useConfirmed();
   return (
     <>
-      <PageHeader title="Brokers" />
+      <PageHeader title="Brokers">
+        <ReassignButton />
+      </PageHeader>
       <section class="card">
         <Loaded from={cluster}>
           {(data) => (

@@ -11,8 +11,9 @@ import { Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, partitionKey, Table } from "../../parts/table";
 import { DeleteGroup } from "./delete";
 import { LagPlot } from "./lag_plot";
-import { Assignment, GroupState, offsetTitle } from "./parts";
+import { Assignment, GroupState, offsetTitle, unreadAge } from "./parts";
 import { ResetOffsets, type ResetScope } from "./reset";
+import { useTrends } from "./use_trends";
 
 type Member = Api["Group"]["members"][number];
 
@@ -45,7 +46,7 @@ function Members({ members }: { members: Member[] }): VNode {
         { title: "Host", cell: ({ host }) => <Name text={host.replace(/^\//, "")} /> },
         {
           title: "Member id",
-          class: "muted",
+          class: "muted minor",
           cell: ({ id, instance_id }) => <Name text={instance_id === null ? id : `${id} (instance ${instance_id})`} />,
         },
         { title: "Assignment", cell: ({ assignment }) => <Assignment assignment={assignment} /> },
@@ -80,15 +81,16 @@ function Offsets({
         { title: "Topic", cell: ({ topic }) => <TopicLink topic={topic} /> },
         { title: "Partition", cell: ({ partition }) => partition },
         group.type === "share"
-          ? { title: "Members", class: "number", cell: (row) => countMembers(group, row.topic, row.partition) }
+          ? { title: "Members", class: "number minor", cell: (row) => countMembers(group, row.topic, row.partition) }
           : {
               title: "Client",
+              class: "minor",
               cell: ({ member }) =>
                 member === null ? UNKNOWN : <Name text={group.members[member]?.client_id ?? ""} />,
             },
         {
           title: offsetTitle(group),
-          class: "number",
+          class: "number minor",
           cell: ({ topic, partition, committed: offset }) =>
             offset === null ? (
               UNKNOWN
@@ -96,11 +98,12 @@ function Offsets({
               <a href={links.records(topic, { start: "offset", offset, partition })}>{integer(offset)}</a>
             ),
         },
-        { title: "End offset", class: "number", cell: ({ end_offset }) => integer(end_offset) },
+        { title: "End offset", class: "number minor", cell: ({ end_offset }) => integer(end_offset) },
         { title: "Lag", class: "number", cell: ({ lag }) => integer(lag) },
+        { title: "Oldest unread", class: "number", cell: unreadAge },
         {
           title: "",
-          class: "number",
+          class: "number minor",
           cell: (row) => (
             <GuardedButton
               refusal={refusal}
@@ -143,6 +146,7 @@ function Rebalances({ id }: { id: string }): VNode {
 export function GroupPage({ id }: { id: string }): VNode {
   const polled = usePoll<Api["Group"]>(`/group${queryText({ id })}`);
   const { data } = polled;
+  const trendOf = useTrends(data);
   const rights = useGroupRights(id);
   const reset = useDialog<ResetScope>();
   return (
@@ -168,12 +172,13 @@ export function GroupPage({ id }: { id: string }): VNode {
           <>
             <Facts
               facts={[
-                ["State", <GroupState key="state" state={group.state} />],
+                ["State", <GroupState key="state" state={group.state} trend={trendOf(group)} />],
+                ["Lag", integer(group.lag)],
+                ["Oldest unread", unreadAge(group)],
                 ["Type", group.type],
                 ["Assignor", group.assignor ? <Name key="assignor" text={group.assignor} /> : UNKNOWN],
                 ["Coordinator", `Broker ${group.coordinator}`],
                 ["Members", integer(group.members.length)],
-                ["Lag", integer(group.lag)],
               ]}
             />
             <Card title="Lag" aside={<span class="muted">Up to the last hour</span>}>

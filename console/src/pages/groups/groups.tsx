@@ -2,23 +2,25 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
-import { type Address, links, queryText } from "../../lib/address";
+import { type Address, queryText } from "../../lib/address";
 import { integer } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
 import { useDialog } from "../../parts/dialog";
 import { Search } from "../../parts/fields";
 import { GuardedButton } from "../../parts/guarded";
-import { Name, PageHeader } from "../../parts/layout";
+import { PageHeader } from "../../parts/layout";
 import { Empty, Loaded, Loading } from "../../parts/states";
 import { type Column, PAGE_SIZE, pageOf, Pager, Table } from "../../parts/table";
 import { DeleteGroup } from "./delete";
-import { GroupState } from "./parts";
+import { GroupLink, GroupState, unreadAge } from "./parts";
+import type { Trend } from "./trend";
+import { useTrends } from "./use_trends";
 
 const TYPING_PAUSE_MS = 200;
 
 type Group = Api["GroupList"]["groups"][number];
 
-function columnsOf(sort: string, onDelete: (group: Group) => void): Column<Group>[] {
+function columnsOf(sort: string, trendOf: (group: Group) => Trend, onDelete: (group: Group) => void): Column<Group>[] {
   const sorting = (key: string, order: "ascending" | "descending"): NonNullable<Column<Group>["sorting"]> => ({
     order: key === sort ? order : undefined,
     toggle: () => changeQuery({ sort: key, from: undefined }),
@@ -27,20 +29,21 @@ function columnsOf(sort: string, onDelete: (group: Group) => void): Column<Group
     {
       title: "Group",
       sorting: sorting("id", "ascending"),
-      cell: ({ id }) => (
-        <a href={links.group(id)}>
-          <Name text={id} />
-        </a>
-      ),
+      cell: ({ id }) => <GroupLink id={id} />,
     },
-    { title: "State", cell: ({ state }) => <GroupState state={state} /> },
-    { title: "Type", cell: ({ type }) => type },
-    { title: "Coordinator", class: "number", cell: ({ coordinator }) => coordinator },
-    { title: "Members", class: "number", cell: ({ members }) => integer(members) },
     { title: "Lag", class: "number", sorting: sorting("lag", "descending"), cell: ({ lag }) => integer(lag) },
+    { title: "Oldest unread", class: "number", sorting: sorting("age", "descending"), cell: unreadAge },
+    {
+      title: "State",
+      class: "after-number",
+      cell: (group) => <GroupState state={group.state} trend={trendOf(group)} />,
+    },
+    { title: "Type", class: "minor", cell: ({ type }) => type },
+    { title: "Coordinator", class: "number minor", cell: ({ coordinator }) => coordinator },
+    { title: "Members", class: "number minor", cell: ({ members }) => integer(members) },
     {
       title: "",
-      class: "number",
+      class: "number minor",
       cell: (group) =>
         group.state === "Empty" && (
           <GuardedButton class="small" aria-label={`Delete ${group.id}`} onClick={() => onDelete(group)}>
@@ -77,9 +80,10 @@ export function GroupList({ address, topic }: { address: Address; topic?: string
   const list = usePoll<Api["GroupList"]>(
     `/groups${queryText({ from: page.from, limit: PAGE_SIZE, search, sort, topic })}`,
   );
+  const trendOf = useTrends(list.stale ? undefined : list.data?.groups, topic);
   const deletion = useDialog<Group>();
   // Deleting a group affects its other topics too, which a topic's page does not show.
-  const columns = columnsOf(sort, deletion.open).slice(0, topic ? -1 : undefined);
+  const columns = columnsOf(sort, trendOf, deletion.open).slice(0, topic ? -1 : undefined);
   return (
     <section class="card">
       <div class="toolbar">

@@ -1,15 +1,35 @@
 // What the pages of groups and transactions share.
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
-import { ranges } from "../../lib/format";
-import { TopicLink } from "../../parts/layout";
+import { links } from "../../lib/address";
+import { duration, ranges } from "../../lib/format";
+import { Name, TopicLink } from "../../parts/layout";
 import { Badge } from "../../parts/states";
+import { fallsBehind, type Lag, type Trend } from "./trend";
 
 const MAX_TOPICS = 10;
 
-export function GroupState({ state }: { state: string }): VNode {
-  const isIdle = state === "Empty" || state === "Dead";
-  return <Badge tone={state === "Stable" ? "good" : isIdle ? "plain" : "warn"}>{state}</Badge>;
+export function GroupLink({ id }: { id: string }): VNode {
+  return (
+    <a href={links.group(id)}>
+      <Name text={id} />
+    </a>
+  );
+}
+
+/** It is green only for a stable group that keeps up. */
+export function GroupState({ state, trend }: { state: string; trend: Trend }): VNode {
+  const isCalm = ["Stable", "Empty", "Dead"].includes(state);
+  return (
+    <span class="badges">
+      <Badge tone={state === "Stable" && trend === "fine" ? "good" : isCalm ? "plain" : "warn"}>{state}</Badge>
+      {fallsBehind(trend) && <Badge tone="warn">{trend === "growing" ? "Lag grows" : "Behind"}</Badge>}
+    </span>
+  );
+}
+
+export function unreadAge({ oldest_unread_age_ms: age }: Lag): string {
+  return age === 0 ? "none" : duration(age);
 }
 
 export function offsetTitle({ type }: Api["Group"]): string {

@@ -1,6 +1,8 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
+import { useHealth } from "../../api/use_health";
 import type { Polled } from "../../api/use_poll";
+import { href } from "../../lib/address";
 import { brokerList, capitalized, visible } from "../../lib/format";
 import { PartitionLink } from "../../parts/layout";
 import type { Tone } from "../../parts/states";
@@ -33,6 +35,20 @@ function Affected({ partitions }: { partitions: Api["Health"]["affected_partitio
         ]}
       />
     </details>
+  );
+}
+
+/** The overview's verdict in one line, for the other pages. */
+export function OutageBanner(): VNode | null {
+  const { data: health, error } = useHealth();
+  if (error || !health || health.healthy) return null;
+  const { headline, problems } = verdictOf(health);
+  const only = problems.length === 1 && health.controller !== null ? problems[0] : undefined;
+  return (
+    <section class={`notice ${toneOf(health)}`} aria-label="Outage">
+      <strong>{headline}</strong> {only && `${capitalized(visible(only))}. `}
+      <a href={href([])}>See the overview</a>
+    </section>
   );
 }
 

@@ -1,15 +1,17 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
+import { useHealth } from "../../api/use_health";
 import { usePoll } from "../../api/use_poll";
 import { Card, Name, PageHeader } from "../../parts/layout";
 import { Loaded, Loading } from "../../parts/states";
 import { Brokers, Quorum } from "./brokers";
 import { Health } from "./health";
+import { LaggingGroups } from "./lagging";
 import { Traffic } from "./traffic";
 
 export function OverviewPage(): VNode {
   const cluster = usePoll<Api["Cluster"]>("/cluster");
-  const health = usePoll<Api["Health"]>("/health");
+  const health = useHealth();
   // Only an active controller fences a broker that is down.
   const confirmed = !cluster.error && health.data?.controller !== null;
   const quorum = cluster.error ? null : cluster.data?.quorum;
@@ -23,6 +25,7 @@ export function OverviewPage(): VNode {
         )}
       </PageHeader>
       <Health polled={health} />
+      <LaggingGroups />
       <Traffic />
       <div class="columns wide-first">
         <Card title="Brokers">

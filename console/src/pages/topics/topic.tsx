@@ -9,6 +9,7 @@ import { replaceAddress } from "../../lib/use_address";
 import { Configs } from "../../parts/configs";
 import { DialogButton } from "../../parts/dialog";
 import { PageHeader, Tabs } from "../../parts/layout";
+import { ReassignButton } from "../../parts/reassign";
 import { Failure, Loading } from "../../parts/states";
 import { GroupList } from "../groups/groups";
 import { Records } from "../records/records";
@@ -43,15 +44,7 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
   return (
     <>
       <PageHeader title={topic} parent={parent}>
-        {cluster.denies("DESCRIBE") ? (
-          <button aria-disabled title="You need Alter on the cluster.">
-            Reassign
-          </button>
-        ) : (
-          <a class="button" href={links.reassignments({ topics: topic })}>
-            Reassign
-          </a>
-        )}
+        <ReassignButton topic={topic} />
         <DialogButton label="Delete topic" class="danger" refusal={deletionRefusal}>
           {(close) => <DeleteTopic topic={topic} onClose={close} />}
         </DialogButton>

@@ -9,6 +9,7 @@ import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox, Search } from "../../parts/fields";
 import { PageHeader, TopicLink } from "../../parts/layout";
+import { ReassignButton } from "../../parts/reassign";
 import { Badge, Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, pageOf } from "../../parts/table";
 import { CreateTopic } from "./dialogs";
@@ -54,14 +55,14 @@ const COLUMNS: SortedColumn[] = [
   {
     key: "partitions",
     title: "Partitions",
-    class: "number",
+    class: "number minor",
     cell: (t) => integer(t.partitions),
     rank: (t) => t.partitions,
   },
   {
     key: "replicas",
     title: "Replicas",
-    class: "number",
+    class: "number minor",
     cell: (t) => t.replication_factor,
     rank: (t) => t.replication_factor,
   },
@@ -100,6 +101,7 @@ export function TopicsPage({ address }: { address: Address }): VNode {
   return (
     <>
       <PageHeader title="Topics">
+        <ReassignButton />
         <DialogButton label="Create topic" class="primary">
           {(close) => <CreateTopic onClose={close} />}
         </DialogButton>
