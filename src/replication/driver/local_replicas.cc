@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "metadata/safety_version.h"
+
 namespace moldau {
 
 void LocalReplicas::set_image(std::shared_ptr<const ClusterImage> image) {
@@ -14,9 +16,19 @@ const PartitionRegistration* LocalReplicas::assigned(const TopicPartition& id) c
   return partition && partition->replicas.contains(parts_.self) ? partition : nullptr;
 }
 
+bool LocalReplicas::depends_on_absent_disk(const TopicPartition& id) const {
+  const PartitionRegistration* partition = assigned(id);
+  if (!partition || partition->has_leader()) return false;
+  const Uuid directory = partition->directory_of(parts_.self);
+  return !directory.is_reserved() && !parts_.directories.root_of(directory) &&
+         keeps_missing_logs_offline(*image_, *partition);
+}
+
 const TopicOptions& LocalReplicas::options_of(const std::string& topic) {
-  if (!last_options_ || last_options_->first != topic)
+  if (!last_options_ || last_options_->first != topic) {
     last_options_.emplace(topic, parts_.options_of(*image_, topic));
+    last_options_->second.log.lists_header_sums = all_brokers_have(*image_, kMoldauVersionWithHeaderSums);
+  }
   return last_options_->second;
 }
 
