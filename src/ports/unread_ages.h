@@ -20,7 +20,8 @@ inline constexpr int64_t kUnknownAge = -1;
 
 class UnreadAgesPort {
  public:
-  // One age for each position, in milliseconds by this broker's clock. It is 0 if no record is left to read.
+  // One age for each position, in milliseconds by this broker's clock. It is 0 only if no record is left to read: a timestamp
+  // in the future gives 1.
   using Done = std::move_only_function<void(std::vector<int64_t>)>;
 
   virtual ~UnreadAgesPort() = default;

@@ -106,6 +106,14 @@ def test_markers_and_aborted_records_are_not_unread(node) -> None:
     assert hours_behind(node)["last"] == 4
 
 
+def test_a_record_is_unread_whatever_its_timestamp(node) -> None:
+    create_unreplicated(node, "t")
+    append(node, "t", batch([b"x"], -1))
+    append(node, "t", batch([b"x"], hours_ago(0) + 600_000))
+    commit_offsets(node, undated=[0], early=[1])
+    assert {row["group"]: row[AGE] for row in answer(node, "group", "list")} == {"undated": None, "early": 1}
+
+
 def test_the_age_passes_over_compacted_and_deleted_records(node) -> None:
     configs = {"cleanup.policy": "compact,delete", "internal.segment.bytes": "100", "min.cleanable.dirty.ratio": "0"}
     create_on(node, "t", [int(node.properties["node.id"])], configs=configs)

@@ -181,7 +181,7 @@ class UnreadAges::Lookup {
     const size_t index = walk.open.front();
     walk.open = walk.open.subspan(1);
     if (record.timestamp >= 0)
-      ages_[index] = std::max<int64_t>(ms_between(record.timestamp, owner_.lane_.clock().wall_ms()), 0);
+      ages_[index] = std::max<int64_t>(ms_between(record.timestamp, owner_.lane_.clock().wall_ms()), 1);
     if (record.offset >= walk.remote_end) return;  // compaction or truncation may remove a local record
     auto& remembered = owner_.remote_records_;
     if (remembered.size() >= kMaxRemoteRecords && !remembered.contains(positions_[index])) remembered.clear();
