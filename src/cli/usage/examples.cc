@@ -47,7 +47,6 @@ constexpr UsageExample kExamples[] = {
      "moldau group reset-offsets billing --topic orders --by-duration 24h --execute"},
     {"group reset-offsets", "Show which offsets the group would get if it skipped to the end",
      "moldau group reset-offsets billing --all-topics --to-latest"},
-    {"group list", "List all groups", "moldau group list"},
     {"group list", "Find the group whose unread records have waited longest", "moldau group list --sort age"},
     {"group list", "List the groups that have no members", "moldau group list --state Empty"},
     {"group delete", "Delete a group and its committed offsets", "moldau group delete old-billing"},
