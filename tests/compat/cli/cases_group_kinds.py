@@ -65,7 +65,9 @@ def consume_in_a_share_group_passes_markers_and_aborted_records(context):
 def group_commands_manage_a_share_group(context):
     node = node_with_jobs(context)
     new_queue(node, "q", "jobs")
-    assert described(node, "q")["offsets"] == [{"topic": "jobs", "partition": 0, "start_offset": 0, "end_offset": 10, "lag": 10, "members": 0}]
+    offsets = described(node, "q")["offsets"]
+    assert offsets[0].pop("oldest_unread_age_ms") != 0
+    assert offsets == [{"topic": "jobs", "partition": 0, "start_offset": 0, "end_offset": 10, "lag": 10, "members": 0}]
     member = share_member(context, node, "q", "jobs")
     wait_until(lambda: described(node, "q")["lag"] == 0, 30, "ten accepted records")
     (group,) = moldau_json(node, "group describe")

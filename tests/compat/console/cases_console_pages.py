@@ -310,7 +310,7 @@ def console_shows_traffic_groups_and_transactions(context):
     wait_until(lambda: consumer.poll(0.1), 60, "a record")
     consumer.commit(offsets=[rdkafka.library().TopicPartition("orders", 0, 10)], asynchronous=False)
     with console_of(cluster.brokers[3], "groups") as page:
-        expect(page.get_by_role("row").nth(1).get_by_role("cell").nth(5)).to_have_text("20")
+        expect(page.get_by_role("row").nth(1).get_by_role("cell").nth(1)).to_have_text("20")
         picture(page, "groups")
         follow(page, group)
         expect(region(page, "Members").get_by_role("row").nth(1)).to_contain_text(re.compile("billing-1.*orders .0–1"))

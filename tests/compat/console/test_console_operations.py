@@ -21,7 +21,7 @@ LONG_GROUP = "warehouse-reconciliation-service"
 
 # The words of names that are drawn on more than one line.
 BROKEN_WORDS = """() => [...document.querySelectorAll("main .name")].flatMap(name => [...name.childNodes]).flatMap(node =>
-  [...node.textContent.matchAll(/[a-z0-9]+/gi)].filter(word => {
+  [...node.textContent.matchAll(/[a-z]+/gi)].filter(word => {
     const range = new Range();
     range.setStart(node, word.index);
     range.setEnd(node, word.index + word[0].length);

@@ -25,7 +25,7 @@ from harness.cluster import Cluster
 from harness.commands import moldau_json
 from harness.processes import free_port
 from harness.stalled_disk import StalledDisk
-from harness.topics import create_on, create_unreplicated
+from harness.topics import append, create_on, create_unreplicated
 from harness.waiting import wait_until
 
 HEALTHY_MINUTES = 20
@@ -209,6 +209,9 @@ def alerts_fire_for_a_group_that_stops_committing(context):
     recorder = Recorder(context, cluster.any_alive())
     moldau_json(cluster, "produce t", input=b"unread\n")
     recorder.expect("MoldauConsumerGroupStalled")
+    append(cluster.any_alive(), "t", batch([b"an hour old"], int(time.time() * 1000) - 3_600_000))
+    moldau_json(cluster, "group reset-offsets g --topic t --to-offset 2 --execute")
+    recorder.expect("MoldauConsumerGroupBehind", "MoldauConsumerGroupStalled")
 
 
 @outage_case

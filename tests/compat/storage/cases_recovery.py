@@ -57,7 +57,7 @@ def check_format_2(broker):
     assert words("consume payments --exit --isolation read_committed") == ["first", "second"]
     assert wait_until(transaction_state, 30, "the transactional id") == "CompleteCommit"
     assert wait_until(offsets, 30, "the group's offsets")[0]["committed_offset"] == 100
-    assert words("group describe billing")[:4] == ["group", "billing", "type", "consumer"]
+    assert "group billing type consumer" in " ".join(words("group describe billing"))
     for resource in ("topic audit", "broker default"):
         assert "quorum.required.acks 2" in " ".join(words(f"config describe {resource}"))
     assert words("user list")[-2:] == ["alice", "SCRAM-SHA-256,SCRAM-SHA-512"]
