@@ -57,9 +57,9 @@ class Reference {
     for (const StoredBatch& b : batches_) {
       const BatchHeader header(b.bytes.data());
       RecordReader().for_each(header, [&](const RecordView& record) {
-        const bool counts = timestamp == kMaxTimestamp
-                                ? !found || record.timestamp > found->first
-                                : record.timestamp >= timestamp && record.offset >= log_.log_start();
+        const bool counts = record.offset >= log_.log_start() &&
+                            (timestamp == kMaxTimestamp ? !found || record.timestamp > found->first
+                                                        : record.timestamp >= timestamp);
         if (counts) found = {record.timestamp, record.offset};
         return counts && timestamp != kMaxTimestamp ? Visit::kStop : Visit::kNext;
       });
@@ -139,8 +139,6 @@ void compare(Node& node, SimFileSystem& disk, const Model& model, Prng& prng) {
 
   for (const WallMs timestamp :
        {WallMs{0}, kMaxTimestamp, node.now - static_cast<WallMs>(prng.below(500)), node.now + 100}) {
-    if (timestamp == kMaxTimestamp && log.log_start() > log.segments().front().base)
-      continue;  // deleted ones may count, or not
     auto search = log.prepare_timestamp_search(timestamp);
     search->run();
     ASSERT_TRUE(search->found()) << search->found().error().message;

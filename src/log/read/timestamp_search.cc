@@ -22,6 +22,58 @@ std::unexpected<Error> may_be_in(const SegmentView& view, const DamagedRange& ra
               view.stem + ".log is damaged at byte " + std::to_string(range.begin_byte));
 }
 
+Status visit_stored_batch(const SegmentView& view, const BatchFrame& frame, int64_t position,
+                          const auto& visit) {
+  const auto size = static_cast<size_t>(frame.size);
+  const auto bytes = std::make_unique_for_overwrite<uint8_t[]>(size);
+  const auto read = view.log->read_at(position, {bytes.get(), size});
+  if (!read) return std::unexpected(io::IoError(read.error()).to_error());
+  if (*read < size) return fail(ErrorCode::kKafkaStorageError, view.log->path() + " is shorter than the log");
+  RecordReader reader(RecordLimits::stored());
+  const auto outcome = frame.magic == kMagic2 ? reader.scan(BatchHeader(bytes.get()), visit)
+                                              : reader.for_each_stored({bytes.get(), size}, visit);
+  if (!outcome.ok()) return std::unexpected(to_error(outcome));
+  return {};
+}
+
+// The largest timestamp from offset `start` on. The batch at `from` is the first one that reaches `start`.
+Result<SegmentSearch::MaxTimestamp> scan_for_max(SegmentSearch& search, const SegmentView& view, int64_t from,
+                                                 Offset start) {
+  SegmentSearch::MaxTimestamp max;
+  const auto visit = [&](const RecordSummary& record) {
+    if (record.offset >= start && record.timestamp > max.timestamp) max = {record.timestamp, record.offset};
+    return Visit::kNext;
+  };
+  for (int64_t position = from; position < view.size;) {
+    const auto frame = search.frame_at(position);
+    if (!frame) return as_error(frame.error());
+    if (position == from)
+      TRY(visit_stored_batch(view, **frame, position, visit));
+    else if ((*frame)->max_timestamp > max.timestamp)
+      max = {(*frame)->max_timestamp, (*frame)->last_offset};
+    position += (*frame)->size;
+  }
+  return max;
+}
+
+// The segment's own maximum also counts the records before the log start. If it may belong to one of them, the rest of the
+// segment is read, after `verify` has checked it from that position on.
+Result<SegmentSearch::MaxTimestamp> max_of_kept_records(SegmentSearch search, const SegmentView& view,
+                                                        std::optional<SegmentSearch::MaxTimestamp> known,
+                                                        Offset start, const auto& verify) {
+  const auto max = known ? *known : search.max_timestamp();
+  if (!max) return as_error(max.error());
+  if (view.base >= start) return *max;
+  const auto first = search.locate(start);
+  if (!first) return as_error(first.error());
+  if (!*first) return SegmentSearch::MaxTimestamp();
+  const auto frame = search.frame_at((*first)->position);
+  if (!frame) return as_error(frame.error());
+  if (max->offset > (*frame)->last_offset) return *max;
+  TRY(verify((*first)->position));
+  return scan_for_max(search, view, (*first)->position, start);
+}
+
 }  // namespace
 
 void TimestampSearch::enter(const Candidate& candidate) {
@@ -41,28 +93,20 @@ Status TimestampSearch::verify(const Candidate& candidate, int64_t from, int64_t
   return {};
 }
 
-// The first record of the batch that counts: with a timestamp at or after the wanted one, or equal to the batch's largest.
+// Among the batch's records from the log start on: the first with a timestamp at or after the wanted one, or with the largest.
 Result<std::optional<TimestampSearch::Found>> TimestampSearch::in_batch(const SegmentView& view,
                                                                         const BatchFrame& frame,
                                                                         int64_t position,
                                                                         bool largest) const {
-  const auto size = static_cast<size_t>(frame.size);
-  const auto bytes = std::make_unique_for_overwrite<uint8_t[]>(size);
-  const auto read = view.log->read_at(position, {bytes.get(), size});
-  if (!read) return std::unexpected(io::IoError(read.error()).to_error());
-  if (*read < size) return fail(ErrorCode::kKafkaStorageError, view.log->path() + " is shorter than the log");
-
   std::optional<Found> found;
   const auto visit = [&](const RecordSummary& record) {
-    const bool counts = largest ? record.timestamp == frame.max_timestamp
-                                : record.timestamp >= timestamp_ && record.offset >= log_start_;
-    if (counts) found = Found{record.timestamp, record.offset, frame.leader_epoch};
-    return counts ? Visit::kStop : Visit::kNext;
+    const bool counts =
+        largest ? !found || record.timestamp > found->timestamp : record.timestamp >= timestamp_;
+    if (!counts || record.offset < log_start_) return Visit::kNext;
+    found = Found{record.timestamp, record.offset, frame.leader_epoch};
+    return largest && record.timestamp != frame.max_timestamp ? Visit::kNext : Visit::kStop;
   };
-  RecordReader reader(RecordLimits::stored());
-  const auto outcome = frame.magic == kMagic2 ? reader.scan(BatchHeader(bytes.get()), visit)
-                                              : reader.for_each_stored({bytes.get(), size}, visit);
-  if (!outcome.ok()) return std::unexpected(to_error(outcome));
+  TRY(visit_stored_batch(view, frame, position, visit));
   return found;
 }
 
@@ -107,12 +151,9 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::largest() {
     enter(candidate);
     if (!candidate.view.damaged.empty() && (!candidate.max || candidate.view.stale_indexes))
       return may_be_in(candidate.view, candidate.view.damaged.front());
-    if (!candidate.max) {
-      const auto max =
-          SegmentSearch(files_, candidate.view, SegmentSearch::Waiting::kAllowed).max_timestamp();
-      if (!max) return as_error(max.error());
-      candidate.max = *max;
-    }
+    const auto verify_from = [&](int64_t from) { return verify(candidate, from, candidate.view.size); };
+    TRY_ASSIGN(candidate.max, max_of_kept_records({files_, candidate.view, SegmentSearch::Waiting::kAllowed},
+                                                  candidate.view, candidate.max, log_start_, verify_from));
     Candidate* other = &candidate;
     if (!best || candidate.max->timestamp > best->max->timestamp) std::swap(best, other);
     if (other) other->view.close_files();
