@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/ascii.h"
+#include "io/ip_address.h"
 #include "security/tls/session.h"
 #include "security/tls/verification.h"
 
@@ -66,6 +67,16 @@ std::vector<X509*> authorities_of(const Context& context) {
   return all;
 }
 
+// The certificate of each key. The context is shared, so a connection's copy of its keys is stepped through.
+std::vector<X509*> own_certificates(const Context& context) {
+  const Owned<SSL, SSL_free> ssl(SSL_new(context.server() ? context.server() : context.client()));
+  std::vector<X509*> all;
+  for (long step = SSL_CERT_SET_FIRST; ssl && SSL_set_current_cert(ssl.get(), step) == 1;
+       step = SSL_CERT_SET_NEXT)
+    all.push_back(SSL_get_certificate(ssl.get()));  // the context keeps it alive
+  return all;
+}
+
 bool expires_by(const X509* certificate, WallMs time_ms) {
   return ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate), time_ms / 1000) < 0;
 }
@@ -97,6 +108,24 @@ std::vector<std::string> authority_warnings(const Context& context, WallMs now_m
                                    names.size() > 1 ? fmt::format(" (and {} more)", names.size() - 1) : "",
                                    cause));
   return warnings;
+}
+
+std::vector<std::string> identity_warnings(const Context& context) {
+  std::vector<std::string> warnings;
+  for (X509* certificate : own_certificates(context))
+    if (only_seems_self_signed(certificate))
+      warnings.push_back(
+          fmt::format("the certificate of {} {}", printable_subject(certificate), kIssuersNameAdvice));
+  return warnings;
+}
+
+bool is_valid_for_host(const Context& context, std::string host) {
+  if (host.size() > 1 && host.ends_with('.')) host.pop_back();
+  const auto address = io::address_bytes(host);
+  return std::ranges::any_of(own_certificates(context), [&](X509* certificate) {
+    return address ? X509_check_ip(certificate, as_bytes(*address).data(), address->size(), 0) == 1
+                   : X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
+  });
 }
 
 Status check_handshake(const std::shared_ptr<const Context>& client,

@@ -18,4 +18,10 @@ Status check_replacement(const std::shared_ptr<const Context>& before,
 // One sentence for each cause.
 std::vector<std::string> authority_warnings(const Context& context, WallMs now_ms, WallMs soon_ms);
 
+// The certificates of the key store that Java accepts and OpenSSL refuses. One sentence for each.
+std::vector<std::string> identity_warnings(const Context& context);
+
+// Whether a client that connects to `host`, a name or an address, finds it in a certificate of the key store.
+bool is_valid_for_host(const Context& context, std::string host);
+
 }  // namespace moldau::tls

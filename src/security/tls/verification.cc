@@ -8,6 +8,9 @@
 namespace moldau::tls {
 namespace {
 
+// Replaces OpenSSL's code for a self-signed certificate. OpenSSL itself never reports this one.
+constexpr int kHasIssuersName = X509_V_ERR_SUBJECT_ISSUER_MISMATCH;
+
 // The verification checks the issuer's key usage later, and names that cause.
 bool names_issuer(X509* certificate, X509* issuer) {
   const int result = X509_check_issued(issuer, certificate);
@@ -37,6 +40,7 @@ std::string refusal_text(int error, const X509* certificate, bool is_leaf, bool 
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED: return name + " has expired. Renew it";
     case X509_V_ERR_CA_MD_TOO_WEAK: return name + " is signed with SHA-1 or MD5. Issue it again with SHA-256";
+    case kHasIssuersName: return fmt::format("{} {}", name, kIssuersNameAdvice);
     case X509_V_ERR_INVALID_PURPOSE:
       return fmt::format("the key usage in {} does not allow {}", name,
                          is_of_client ? "clientAuth" : "serverAuth");
@@ -46,7 +50,7 @@ std::string refusal_text(int error, const X509* certificate, bool is_leaf, bool 
 
 int on_verified(int ok, X509_STORE_CTX* verification) {
   if (ok == 1) return 1;
-  const int error = X509_STORE_CTX_get_error(verification);
+  int error = X509_STORE_CTX_get_error(verification);
   X509* certificate = X509_STORE_CTX_get_current_cert(verification);
   if (!certificate) return 0;
   const bool is_leaf = X509_STORE_CTX_get_error_depth(verification) == 0;
@@ -55,6 +59,11 @@ int on_verified(int ok, X509_STORE_CTX* verification) {
       (error == X509_V_ERR_INVALID_PURPOSE && allows_any_usage(certificate, is_leaf))) {
     X509_STORE_CTX_set_error(verification, X509_V_OK);
     return 1;
+  }
+  if ((error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT || error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) &&
+      only_seems_self_signed(certificate)) {
+    error = kHasIssuersName;
+    X509_STORE_CTX_set_error(verification, error);
   }
   if (const auto* ssl = static_cast<const SSL*>(
           X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx())))
@@ -79,6 +88,13 @@ bool is_issued_by(X509* certificate, X509* issuer) {
   const bool is_signed = X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
   ERR_pop_to_mark();
   return is_signed;
+}
+
+bool only_seems_self_signed(X509* certificate) {
+  ERR_set_mark();
+  const bool seems = X509_self_signed(certificate, 0) == 1 && X509_self_signed(certificate, 1) != 1;
+  ERR_pop_to_mark();
+  return seems;
 }
 
 bool has_weak_signature(X509* certificate) {

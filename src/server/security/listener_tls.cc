@@ -97,6 +97,7 @@ std::string certificate_text(const ListenerSecurity& listener, std::string_view 
 std::vector<std::string> authority_texts(const ListenerSecurity& listener, const tls::Context& context,
                                          WallMs now_ms) {
   std::vector<std::string> texts = tls::authority_warnings(context, now_ms, now_ms + (kWarningDays * kDayMs));
+  for (std::string& text : tls::identity_warnings(context)) texts.push_back(std::move(text));
   for (std::string& text : texts) text = fmt::format("on {}, {}", listener.text(), text);
   return texts;
 }
@@ -142,6 +143,28 @@ void check_own_principal(const NodeOptions& options, const ListenerSecurity& lis
   }
 }
 
+// An empty host stands for the machine's name, and the check may run on another machine.
+void check_advertised_host(const NodeOptions& options, const ListenerSecurity& listener,
+                           const tls::Context& context, std::vector<std::string>& warnings) {
+  if (!listener.accepts || context.identities().empty() ||
+      (roles_of(listener).connects && !context.settings().verifies_host))
+    return;
+  const tls::Context::Identity& identity = context.identities().front();
+  const std::string names = identity.alternative_names.empty()
+                                ? identity.subject
+                                : fmt::to_string(fmt::join(identity.alternative_names, ", "));
+  for (const auto* listeners : {&options.advertised, &options.advertised_controllers})
+    for (const Listener& advertised : *listeners) {
+      const std::string& host = advertised.address.host;
+      if (advertised.name == listener.name && !host.empty() && !tls::is_valid_for_host(context, host))
+        warnings.push_back(
+            escape_controls(fmt::format("{} is advertised as {}, but its certificate is only for {}. Peers "
+                                        "that verify host names will refuse "
+                                        "it. Add the host to the certificate's subject alternative names",
+                                        listener.text(), host, names)));
+    }
+}
+
 }  // namespace
 
 StoreFindings check_stores(const NodeOptions& options, io::FileSystem& files, WallMs now_ms) {
@@ -161,6 +184,7 @@ StoreFindings check_stores(const NodeOptions& options, io::FileSystem& files, Wa
     for (std::string& text : authority_texts(listener, **context, now_ms))
       found.warnings.push_back(std::move(text));
     check_own_principal(options, listener, **context, found.warnings);
+    check_advertised_host(options, listener, **context, found.warnings);
   }
   return found;
 }
