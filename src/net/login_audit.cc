@@ -1,6 +1,7 @@
 #include "net/login_audit.h"
 
 #include "api/audit/audited_call.h"
+#include "net/node_client_id.h"
 
 namespace moldau::net {
 
@@ -13,6 +14,10 @@ void audit_login(audit::AuditLog* log, const ports::Client& client, std::string_
     event.actor.user.clear();
     event.result = "FAILED";
     event.details = audit::detail("cause", failure);
+  } else if (is_client_id_of_node(client_id)) {
+    // Anyone can send such a client id, so the line keeps the user and the address.
+    event.actor.client = "nodes";
+    event.is_routine = true;
   }
   log->write_or_count(std::move(event));
 }

@@ -7,7 +7,7 @@
 
 namespace moldau::net {
 
-// `log` may be null. An empty `failure` is a success.
+// `log` may be null. An empty `failure` is a success. The successes of other nodes are only counted.
 void audit_login(audit::AuditLog* log, const ports::Client& client, std::string_view client_id,
                  std::string_view mechanism, std::string_view failure = {});
 

@@ -25,6 +25,10 @@ bool is_of_broker(std::string_view id) {
   return id == "-txn-marker-sender" || (take_numbered(id, "-fetcher-") && id.empty());
 }
 
+bool is_of_controller_client(std::string_view id) {
+  return take_numbered(id, id.starts_with('r') ? "raft-client-" : "") && id.empty();
+}
+
 }  // namespace
 
 std::string_view header_client_id(Bytes frame) {
@@ -36,9 +40,16 @@ std::string_view header_client_id(Bytes frame) {
 }
 
 bool is_from_node(Bytes frame, protocol::ListenerKind kind) {
-  std::string_view id = header_client_id(frame);
-  if (kind == protocol::ListenerKind::kBroker) return is_of_broker(id);
-  return take_numbered(id, id.starts_with('r') ? "raft-client-" : "") && id.empty();
+  const std::string_view id = header_client_id(frame);
+  return kind == protocol::ListenerKind::kBroker ? is_of_broker(id) : is_of_controller_client(id);
+}
+
+bool is_client_id_of_node(std::string_view id) {
+  if (is_of_broker(id) || is_of_controller_client(id)) return true;
+  for (const char* prefix : {"health-probe-", "storage-probe-", "group-lag-"})
+    if (id.starts_with(prefix)) return take_numbered(id, prefix) && id.empty();
+  if (id.starts_with("__remote_log_metadata_client_")) return true;
+  return take_numbered(id, "broker-") && (id == "-link-probe" || id == "-repair" || id == "-mirror");
 }
 
 }  // namespace moldau::net

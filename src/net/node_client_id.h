@@ -13,4 +13,7 @@ std::string_view header_client_id(Bytes frame);  // empty if the header has none
 // On a controller's listener: raft-client-N, or N.
 bool is_from_node(Bytes frame, protocol::ListenerKind kind);
 
+// Those ids on any listener, and the ids of a node's probes, repairs and other tasks.
+bool is_client_id_of_node(std::string_view id);
+
 }  // namespace moldau::net

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
+#include "config/resolution.h"
 #include "io/logger.h"
 #include "metadata/cluster_image.h"
 #include "security/authorizer/acl.h"
@@ -16,8 +17,8 @@ bool is_public_config(const json::Value& entry) {
                          value = json::as_string(json::find(&entry, "value")).value_or("");
   constexpr std::string_view kLogLevels[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
   if (value.contains("://") && (value.contains('@') || value.contains('?'))) return false;
-  for (const auto keys :
-       {config::broker_keys(), config::topic_keys(), config::group_keys(), config::client_metrics_keys()})
+  if (const config::Key* key = config::find_broker_key(name)) return key->type != config::Type::kPassword;
+  for (const auto keys : {config::topic_keys(), config::group_keys(), config::client_metrics_keys()})
     if (const config::Key* key = config::find(keys, name)) return key->type != config::Type::kPassword;
   return config::contains(kLogLevels, value) && config::contains(io::LogLevels::components(), name);
 }
@@ -99,7 +100,7 @@ json::Value ChangeDetails::copy(std::string_view field, const json::Value& value
   for (const auto& member : value.get_object())
     if (!omitted_.contains(member.key()) &&
         (member.key() != "topicId" || json::as_string(&member.value()) != Uuid().text()))
-      members[member.key()] = is_secret && member.key() == "value"
+      members[member.key()] = is_secret && member.key() == "value" && !member.value().is_null()
                                   ? json::Value("[hidden]")
                                   : copy(member.key(), member.value(), budget);
   return members;

@@ -30,6 +30,7 @@ struct Event {
   std::string details = {};  // a JSON object, or empty
   int64_t count = 1;
   std::string likeness = {};  // if set, repeats must have this in common, in place of their details
+  bool is_routine = false;    // the first of its repeats is only counted too
 
   bool has_success() const { return ("," + result + ",").contains(",OK,"); }
 };

@@ -13,8 +13,8 @@ bool Repeats::absorb(const Event& event) {
     return true;
   }
   if (seen_.size() < kMaxDifferent) {
-    seen_.emplace(std::move(key), event).first->second.count = 0;
-    return false;
+    seen_.emplace(std::move(key), event).first->second.count = event.is_routine ? 1 : 0;
+    return event.is_routine;
   }
   if (event.has_success()) return false;
   ++unnamed_[event.kind];

@@ -3,6 +3,7 @@ import json
 import re
 
 import pytest
+from compat.security.sasl_nodes import secured_cluster
 from harness import bodies
 from harness.acls import EVERY_ACL, acl, add_users, log_in
 from harness.broker import MOLDAU
@@ -64,6 +65,26 @@ def test_audit_counts_denials_and_has_no_secrets(context):
     assert "the user is unknown" in events(node, event="login", result="FAILED")[0]["details"]["cause"]
     assert [entry["value"] for entry in events(node, resource="broker")[0]["details"]["configs"]] == ["[hidden]", "[hidden]", "5", "[hidden]"]
     assert events(node, resource="user:carol")[0]["details"] == {**user, "mechanism": "SCRAM-SHA-256"}
+
+
+def test_audit_shows_the_values_of_throttles_and_of_listeners_keys(context) -> None:
+    node = context.new_broker().start()
+    values = {"follower.replication.throttled.rate": "5000", "listener.name.plaintext.max.connections": "70"}
+    moldau(node, "config alter broker 1 --delete ssl.key.password " + " ".join(f"--set {key}={value}" for key, value in values.items()))
+    node.stop()
+    logged = events(node, action="IncrementalAlterConfigs")[0]["details"]["configs"]
+    assert {entry["name"]: entry["value"] for entry in logged} == {**values, "ssl.key.password": None}
+
+
+def test_audit_counts_the_logins_of_other_nodes(context) -> None:
+    login = {"username": "node", "password": "secret", "user_node": "secret"}
+    cluster = secured_cluster(context, "PLAIN", login).start()
+    moldau(cluster, "topic create orders -p 3 -r 3")
+    moldau(cluster, "cluster health --wait")
+    cluster.stop()
+    logins = [event for node in cluster.nodes.values() for event in events(node, event="login", result="OK")]
+    assert {(event["user"], event["address"], event["client"]) for event in logins} == {("User:node", "127.0.0.1", "nodes")}
+    assert sum(event["count"] for event in logins) > len(logins)
 
 
 def test_audit_leaves_out_applications_but_not_an_offset_reset(context):
