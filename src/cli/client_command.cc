@@ -9,6 +9,7 @@
 #include "base/ascii.h"
 #include "base/escape.h"
 #include "cli/commands.h"
+#include "cli/usage/needed_acls.h"
 #include "cli/wait_notices.h"
 #include "client/endpoints.h"
 #include "config/value.h"
@@ -123,7 +124,7 @@ bool Session::confirm(std::string_view question) {
 }
 
 void Session::failed(const Error& error) {
-  warn(error.message);
+  warn(with_needed_acl(error, needed_operations(command, error.code)).message);
   exit_code = kRefused;
 }
 

@@ -87,8 +87,9 @@ int report_wrong_use(const ParserStop& stop, std::string_view parser_message, st
     return kWrongUse;
   }
   // An unknown word comes first, because it often causes the parser's error: a mistyped option is also a missing one.
-  const std::string message = stop.unknown_word ? explain_unknown_word(stop.command, *stop.unknown_word)
-                                                : explain_parser_error(stop.command, parser_message);
+  std::string message = stop.unknown_word ? point_to_other_command(stop.path, *stop.unknown_word)
+                                          : explain_parser_error(stop.command, parser_message);
+  if (message.empty() && stop.unknown_word) message = explain_unknown_word(stop.command, *stop.unknown_word);
   err << fmt::format("{0}: {1}\nRun `{0} --help` for more information.\n", stop.path,
                      escape_controls(message));
   return kWrongUse;

@@ -18,7 +18,32 @@ std::string explain_conversion(const CommandSyntax& command, std::string_view as
       option->value_name == kNumberValue ? "is not a whole number, or is too large" : "is not valid");
 }
 
+struct OtherCommand {
+  std::string_view path;
+  std::string_view words;  // each between spaces
+  std::string_view purpose, command;
+};
+constexpr std::string_view kSetTopicConfig = "moldau config alter topic TOPIC --set KEY=VALUE";
+constexpr OtherCommand kOtherCommands[] = {
+    {"moldau topic alter", " --set --config -c --add-config --append --subtract ",
+     "change a topic's configuration", kSetTopicConfig},
+    {"moldau topic alter", " --delete --delete-config ", "remove a key from a topic's configuration",
+     "moldau config alter topic TOPIC --delete KEY"},
+    {"moldau topic alter", " -r --replication-factor --replicas ", "change the replication factor",
+     "moldau reassign start TOPIC --replication-factor N"},
+    {"moldau topic", " set config alter-config ", "change a topic's configuration", kSetTopicConfig},
+    {"moldau config", " set ", "change a configuration", "moldau config alter KIND NAME --set KEY=VALUE"}};
+
 }  // namespace
+
+std::string point_to_other_command(std::string_view path, std::string_view word) {
+  word = word.substr(0, word.find('='));
+  for (const OtherCommand& other : kOtherCommands)
+    if (other.path == path && other.words.contains(fmt::format(" {} ", word)))
+      return fmt::format("unknown {} {}; to {}, run `{}`", word.starts_with('-') ? "option" : "command", word,
+                         other.purpose, other.command);
+  return {};
+}
 
 std::string explain_unknown_word(const CommandSyntax& command, std::string_view word) {
   config::Words known;
