@@ -157,6 +157,14 @@ void add_awaited_repair(Verdict& verdict, const ClusterState& state, int32_t sto
     }
 }
 
+// Internal topics have many partitions, which would fill a short list.
+Verdict with_users_topics_first(Verdict verdict) {
+  std::ranges::stable_partition(verdict.partitions, [](const Verdict::Partition& each) {
+    return !each.partition->topic.starts_with("__");
+  });
+  return verdict;
+}
+
 std::string why_voter_lags(const QuorumView& quorum, const QuorumMember& voter) {
   if (!quorum.is_caught_up(voter.id))
     return fmt::format("voter {} is not caught up with active controller {}", voter.id, quorum.leader);
@@ -220,7 +228,7 @@ Verdict judge_health(const ClusterState& state) {
     verdict.reasons.push_back({"cleanup_paused",
                                "retention and compaction are paused. Check their settings, then run `moldau "
                                "config alter broker default --set log.cleanup.paused=false`"});
-  return verdict;
+  return with_users_topics_first(std::move(verdict));
 }
 
 Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
@@ -248,7 +256,7 @@ Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
   add_awaited_repair(verdict, state, node);
   add_partitions(verdict, state, kStopFaults,
                  [&](const SurveyedPartition& p) { return stop_fault(state, p, node); });
-  return verdict;
+  return with_users_topics_first(std::move(verdict));
 }
 
 Verdict verdict_without_state(const Error& why) {

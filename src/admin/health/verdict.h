@@ -19,7 +19,7 @@ struct Verdict {
     const SurveyedPartition* partition;  // points into the state
   };
   std::vector<Reason> reasons;        // empty: healthy, or safe
-  std::vector<Partition> partitions;  // the worst first; each partition once
+  std::vector<Partition> partitions;  // users' topics first, then the worst first; each partition once
 };
 
 // Placeholder replicas, and replicas that a reassignment is still adding, do not make a partition under-replicated.

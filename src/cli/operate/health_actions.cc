@@ -7,9 +7,15 @@
 
 #include "admin/health/verdict.h"
 #include "cli/storage/storage_nodes.h"
+#include "cli/usage/needed_acls.h"
 #include "client/admin/configs.h"
+#include "client/admin/hanging_search.h"
+#include "client/admin/transaction_requests.h"
 #include "client/operate/survey.h"
+#include "config/cluster_keys.h"
 #include "config/ignored_keys.h"
+#include "config/value.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/describe_configs.h"
 
 namespace moldau::cli {
@@ -68,8 +74,19 @@ std::vector<std::string> ignored_keys_of(BrokerId broker, const protocol::Descri
       places[config::Source::kDynamicDefaultBroker], {.id = broker, .is_broker = true});
 }
 
+void warn_of_demoted_brokers(Session& session, const protocol::DescribeConfigsResponse& response) {
+  for (const auto& result : response.results)
+    for (const auto& entry : result.configs)
+      if (entry.name == kDemotedBrokers)
+        for (const std::string_view id : config::split_list(entry.value.value_or("")))
+          session.warn(fmt::format(
+              "warning: broker {0} is demoted, so it leads only partitions that no other broker can lead. "
+              "`moldau broker promote {0}` ends that",
+              id));
+}
+
 // This is no part of the verdict, so a broker that denies the request or does not respond is skipped.
-void warn_of_ignored_min_isr(Session& session, const health::ClusterState& state) {
+void warn_of_settings(Session& session, const health::ClusterState& state) {
   using Request = protocol::DescribeConfigsRequest;
   std::map<int32_t, std::string> names;  // the requests refer to them
   std::vector<Cluster::Ask<Request>> asks;
@@ -79,11 +96,14 @@ void warn_of_ignored_min_isr(Session& session, const health::ClusterState& state
     request.include_synonyms = true;
     request.resources.push_back({static_cast<int8_t>(client::ConfigKind::kBroker),
                                  names[id] = std::to_string(id),
-                                 std::vector<std::string_view>{"min.insync.replicas"}});
+                                 std::vector<std::string_view>{"min.insync.replicas", kDemotedBrokers}});
     asks.push_back({BrokerId(id), std::move(request)});
   }
   const auto replies = session.cluster.ask_each(std::span(std::as_const(asks)), Request::kVersions,
                                                 session.cluster.timeout() / 4);
+  if (const auto reply = std::ranges::find_if(replies, [](const auto& each) { return each.has_value(); });
+      reply != replies.end())
+    warn_of_demoted_brokers(session, (*reply)->message);
   std::map<std::string, std::vector<int32_t>> brokers_by_warning;
   for (size_t i = 0; i < replies.size(); ++i)
     if (replies[i])
@@ -107,9 +127,54 @@ void warn_of_retired_controllers(Session& session, const health::ClusterState& s
           id));
 }
 
-void warn_of_weak_protection(Session& session, const health::ClusterState& state) {
-  warn_of_ignored_min_isr(session, state);
+// No part of the verdict either: the leader aborts such a transaction after transaction.max.timeout.ms. The search needs every
+// transaction coordinator, and must not wait for a broker that is down.
+void warn_of_hanging_transactions(Session& session, const health::ClusterState& state) {
+  constexpr int64_t kMinIdleMs = 10'000;
+  constexpr size_t kMaxNamed = 10;
+  std::vector<TopicPartitionName> partitions;
+  bool has_coordinators = false;
+  for (const health::SurveyedPartition& p : state.partitions) {
+    const bool is_served = state.is_up(p.leader);
+    if (!is_served && (p.leader >= 0 || p.topic == kTransactionStateTopic)) return;
+    has_coordinators |= p.topic == kTransactionStateTopic;
+    if (is_served) partitions.push_back({p.topic, p.index});
+  }
+  if (!has_coordinators) return;
+  const auto hanging =
+      survey_hanging_transactions(session.cluster, partitions, session.wall_ms() - kMinIdleMs);
+  if (!hanging) return;
+  for (const OpenTransaction& open : std::span(*hanging).first(std::min(hanging->size(), kMaxNamed)))
+    session.warn(fmt::format(
+        "warning: {0} has a hanging transaction, which stops read_committed consumers at offset {1}. "
+        "To end it now, run `moldau txn abort --topic {2} --partition {3} --start-offset {1}`",
+        partition_text(open.partition), open.start_offset, open.partition.topic, open.partition.partition));
+  if (hanging->size() > kMaxNamed)
+    session.warn(
+        fmt::format("warning: {} transactions are hanging in all; `moldau txn find-hanging` lists them",
+                    hanging->size()));
+}
+
+void warn_beside_verdict(Session& session, const health::ClusterState& state) {
+  warn_of_settings(session, state);
   warn_of_retired_controllers(session, state);
+  warn_of_hanging_transactions(session, state);
+}
+
+// JSON has only the total, and names the others in its reasons.
+Cell share_cell(int64_t good, int64_t total, std::string_view state) {
+  Cell cell(total);
+  if (good < total) cell.text = fmt::format("{} of {} {}", good, total, state);
+  return cell;
+}
+
+Cell brokers_cell(const health::ClusterState& state) {
+  const auto is_up = [&](const auto& broker) { return state.is_up(broker.first); };
+  return share_cell(std::ranges::count_if(state.brokers, is_up), std::ssize(state.brokers), "brokers up");
+}
+
+Cell voters_cell(const health::QuorumView& quorum) {
+  return share_cell(quorum.caught_up_voter_count(), quorum.voter_count(), "voters caught up");
 }
 
 using HealthJudge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
@@ -121,7 +186,10 @@ Status run_check(Session& session, const WaitOptions& options, const HealthJudge
   const Instant until = wire.now() + from_seconds(options.max_wait_s);
   for (std::string reported;; wire.pause(kCheckInterval)) {
     Result<health::ClusterState> state = survey_cluster(session.cluster);
-    if (state) add_storage_reports(session.cluster, *state);
+    if (state)
+      add_storage_reports(session.cluster, *state);
+    else
+      state.error() = with_needed_acl(state.error(), needed_operations(session.command, state.error().code));
     TRY_ASSIGN(const health::Verdict verdict,
                state ? judge(*state) : health::verdict_without_state(state.error()));
     const bool good = verdict.reasons.empty();
@@ -148,12 +216,12 @@ Status check_health(Session& session, const WaitOptions& options) {
     return std::vector<Description::Field>{
         {"healthy", good},
         {"controller", state ? Cell(state->quorum.leader) : Cell()},
-        {"voters", state ? Cell(state->quorum.voter_count()) : Cell()},
-        {"brokers", state ? Cell(static_cast<int64_t>(state->brokers.size())) : Cell()},
+        {"voters", state ? voters_cell(state->quorum) : Cell()},
+        {"brokers", state ? brokers_cell(*state) : Cell()},
         {"partitions", state ? Cell(static_cast<int64_t>(state->partitions.size())) : Cell()},
         {"placeholders", state ? placeholders_cell(state->placeholders()) : Cell()}};
   };
-  return run_check(session, options, health::judge_health, fields, warn_of_weak_protection);
+  return run_check(session, options, health::judge_health, fields, warn_beside_verdict);
 }
 
 Status check_safe_to_stop(Session& session, int32_t node, const WaitOptions& options) {

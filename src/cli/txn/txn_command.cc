@@ -7,6 +7,7 @@
 #include <ostream>
 
 #include "cli/command_line.h"
+#include "client/admin/hanging_search.h"
 #include "client/admin/transaction_requests.h"
 #include "client/topics.h"
 
@@ -102,19 +103,8 @@ Result<std::vector<OpenTransaction>> find_hanging(Session& session, const FindOp
   std::optional<BrokerId> replica;
   if (options.scope.broker) replica = BrokerId(*options.scope.broker);
   TRY_ASSIGN(const auto partitions, partitions_in(cluster, options.scope));
-  TRY_ASSIGN(auto suspects, find_open_transactions(cluster, partitions, replica));
-  const WallMs now = session.wall_ms();
-  std::erase_if(suspects, [&](const OpenTransaction& open) {
-    return idle_ms(open, now) <= options.max_timeout_minutes * kMinuteMs;
-  });
-  TRY_ASSIGN(const auto known, describe_producers_transactions(cluster, suspects));
-  std::erase_if(suspects, [&](const OpenTransaction& open) { return owner_of(open, known) != nullptr; });
-
-  // A transaction that ended between the two lookups has no owner either.
-  std::set<TopicPartitionName> affected;
-  for (const OpenTransaction& open : suspects) affected.insert(open.partition);
-  TRY_ASSIGN(const auto later, find_open_transactions(cluster, affected, replica));
-  return still_open(std::move(suspects), later);
+  return find_hanging_transactions(cluster, partitions, replica,
+                                   session.wall_ms() - options.max_timeout_minutes * kMinuteMs);
 }
 
 Status run_find_hanging(Session& session, const FindOptions& options) {
@@ -180,7 +170,10 @@ Status run_abort(Session& session, const AbortOptions& options) {
   table.rows.push_back({open.partition.topic, open.partition.partition, open.producer_id,
                         int32_t{open.producer_epoch}, abort_coordinator_epoch(open),
                         open.start_offset < 0 ? Cell() : Cell(open.start_offset)});
-  print(session.out, session.format, table);
+  session.conclude(
+      fmt::format("{} the transaction of producer {} in {}.", options.dry_run ? "Would abort" : "Aborted",
+                  open.producer_id, partition_text(open.partition)),
+      table);
   if (options.dry_run) session.note_dry_run();
   return {};
 }

@@ -119,6 +119,8 @@ def check_find_hanging(scene):
     assert hanging(cluster, f"--topic {TOPIC} --partition 1") == old[1:]
     assert hanging(cluster, f"--topic {TOPIC} --max-transaction-timeout 0") == [*old, (1, scene.recent, 1)]
     assert hanging(cluster, f"--topic {TOPIC} --max-transaction-timeout 120") == []
+    warnings = moldau(cluster, "cluster", "health").stderr
+    assert f"--topic {TOPIC} --partition 0 --start-offset 1`" in warnings and "--partition 0 --start-offset 0" not in warnings
     assert "--topic or --broker-id" in txn(cluster, "find-hanging", 2)[1]
     assert "does not exist" in txn(cluster, "find-hanging --topic other", 1)[1]
     assert "no partition 2" in txn(cluster, f"find-hanging --topic {TOPIC} --partition 2", 1)[1]
