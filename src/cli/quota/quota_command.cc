@@ -13,6 +13,7 @@
 #include "cli/command_line.h"
 #include "cli/usage/sizes.h"
 #include "client/access/quotas.h"
+#include "client/access/unmatched.h"
 #include "config/suggestion.h"
 #include "io/ip_address.h"
 #include "security/quota/client_quota.h"
@@ -125,9 +126,7 @@ Status set_quotas(Session& session, const QuotaOptions& options) {
     TRY_ASSIGN(const double value, parse_quota(options.entity, key, text));
     changes.push_back({key, value, false});
   }
-  if (const auto user = options.entity.find(kQuotaUser);
-      user != options.entity.end() && user->second && user->second->starts_with("User:"))
-    session.warn("User: becomes part of the user's name. Only ACLs and super.users take that prefix");
+  for (const std::string& warning : quota_warnings(options.entity)) session.warn(warning);
   return alter_quotas(session, options, changes);
 }
 

@@ -10,7 +10,7 @@
 #include "cli/security/option_checks.h"
 #include "cli/security/security_commands.h"
 #include "client/access/acls.h"
-#include "security/authorizer/host_pattern.h"
+#include "client/access/unmatched.h"
 
 namespace moldau::cli {
 namespace {
@@ -46,25 +46,16 @@ Status run_acl_list(Session& session, const AclSelection& selection) {
   return {};
 }
 
-// Only warnings: a Kafka cluster may have other principal types, or another authorizer.
-void warn_of_unmatched(Session& session, const AclSelection& s) {
-  for (const AclSelection::Names* principals : {&s.allow_principals, &s.deny_principals})
-    for (const std::string& principal : *principals)
-      if (!principal.starts_with("User:"))
-        session.warn(fmt::format("the principal {} matches no client of Moldau: write User:NAME",
-                                 Cell(principal).text));
-  for (const AclSelection::Names* hosts : {&s.allow_hosts, &s.deny_hosts})
-    for (const std::string& host : *hosts)
-      if (!authorizer::HostPattern(host).is_valid())
-        session.warn(
-            fmt::format("the host {} matches no client: write *, a CIDR block such as 10.0.0.0/24, or one "
-                        "full IP address",
-                        Cell(host).text));
+void warn_of_unmatched(Session& session, const std::vector<StandardAcl>& acls) {
+  std::set<std::string> warnings;
+  for (const StandardAcl& acl : acls)
+    for (const std::string& warning : acl_warnings(acl))
+      if (warnings.insert(warning).second) session.warn(warning);
 }
 
 Status run_acl_add(Session& session, const AclOptions& options) {
   TRY_ASSIGN(const auto acls, acls_to_add(options.selection));
-  warn_of_unmatched(session, options.selection);
+  warn_of_unmatched(session, acls);
   if (options.dry_run) {
     print_acls(session, AclSet(acls.begin(), acls.end()));
     session.note_dry_run();
@@ -72,6 +63,7 @@ Status run_acl_add(Session& session, const AclOptions& options) {
   }
   TRY_ASSIGN(const AclSet added, with_failures_printed(session, create_acls(session.cluster, acls)));
   if (!added.empty() || session.format == Format::kJson) print_acls(session, added);
+  if (!added.empty()) session.conclude(fmt::format("Added {}.", count_phrase(std::ssize(added), "ACL")));
   return {};
 }
 
@@ -87,6 +79,8 @@ Status run_acl_remove(Session& session, const AclOptions& options) {
              options.dry_run ? find_acls(session.cluster, filters)
                              : with_failures_printed(session, delete_acls(session.cluster, filters)));
   if (!removed.empty() || session.format == Format::kJson) print_acls(session, removed);
+  if (!removed.empty() && !options.dry_run)
+    session.conclude(fmt::format("Removed {}.", count_phrase(std::ssize(removed), "ACL")));
   if (removed.empty() && session.exit_code == kDone)
     session.warn(
         "no ACL matches. The pattern type, host and operation must match too; `moldau acl list` shows them");

@@ -9,6 +9,7 @@
 #include "cli/security/option_checks.h"
 #include "cli/security/password_input.h"
 #include "cli/security/security_commands.h"
+#include "client/access/unmatched.h"
 #include "client/access/users.h"
 
 namespace moldau::cli {
@@ -27,12 +28,12 @@ struct UserOptions {
   }
 };
 
-void print_credentials(Session& session, const Users& users) {
+Table credentials_table(const Users& users) {
   Table table{"credentials", {"user", "mechanism", "iterations"}, {}};
   for (const auto& [name, credentials] : users)
     for (const auto& [mechanism, iterations] : credentials)
       table.rows.push_back({name, sasl::name_of(mechanism), iterations});
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  return table;
 }
 
 Error no_credential(const std::string& name, const std::string& mechanism) {
@@ -56,7 +57,8 @@ Status run_user_list(Session& session) {
 Status run_user_describe(Session& session, const UserOptions& options) {
   const std::set<std::string> names(options.names.begin(), options.names.end());
   TRY_ASSIGN(const Users users, find_users(session.cluster, names));
-  print_credentials(session, users);
+  if (!users.empty() || session.format == Format::kJson)
+    print(session.out, session.format, credentials_table(users));
   for (const std::string& name : names)
     if (!users.contains(name)) session.failed(no_credential(name, ""));
   return {};
@@ -64,9 +66,9 @@ Status run_user_describe(Session& session, const UserOptions& options) {
 
 Status run_user_set(Session& session, const UserOptions& options) {
   const std::string& name = options.names.front();
-  if (name.starts_with("User:"))
-    session.warn("User: becomes part of the user's name. Only ACLs and super.users take that prefix");
+  for (const std::string& warning : user_name_warnings(name)) session.warn(warning);
   TRY_ASSIGN(const std::string password, read_new_password(session, options.password_file));
+  for (const std::string& warning : password_warnings(password)) session.warn(warning);
   Credentials changed;
   for (const ScramMechanism mechanism : options.mechanisms()) {
     if (const Status done = set_credential(session.cluster, name, mechanism, password, options.iterations);
@@ -76,7 +78,10 @@ Status run_user_set(Session& session, const UserOptions& options) {
     }
     changed[mechanism] = options.iterations;
   }
-  print_credentials(session, {{name, changed}});
+  session.conclude(
+      fmt::format("Set the password of user {}{}.", name,
+                  changed.size() == 1 ? fmt::format(" for {}", sasl::name_of(changed.begin()->first)) : ""),
+      credentials_table({{name, changed}}));
   if (changed.empty()) return {};
   const auto has_changed = [&](const Credentials& now) { return std::ranges::includes(now, changed); };
   for (const auto& credential : wait_for_credentials(session.cluster, name, has_changed))
@@ -88,6 +93,7 @@ Status run_user_set(Session& session, const UserOptions& options) {
 
 Status run_user_delete(Session& session, const UserOptions& options) {
   Table table{"deleted", {"user", "mechanism"}, {}};
+  std::vector<std::string> changed;
   const std::vector<ScramMechanism> mechanisms = options.mechanisms();
   for (const std::string& name : std::set<std::string>(options.names.begin(), options.names.end())) {
     size_t missing = 0, deleted = 0;
@@ -105,11 +111,15 @@ Status run_user_delete(Session& session, const UserOptions& options) {
     }
     if (missing == mechanisms.size()) session.failed(no_credential(name, options.mechanism));
     if (deleted == 0) continue;
+    changed.push_back(name);
     wait_for_credentials(session.cluster, name, [&](const Credentials& now) {
       return std::ranges::none_of(mechanisms, [&](ScramMechanism m) { return now.contains(m); });
     });
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  session.conclude(fmt::format("Deleted the {} of {}.",
+                               options.mechanism.empty() ? "credentials" : options.mechanism + " credential",
+                               names_phrase("user", changed)),
+                   table);
   return {};
 }
 
