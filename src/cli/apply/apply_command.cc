@@ -8,12 +8,12 @@
 
 #include "cli/apply/spec_file.h"
 #include "cli/apply/spec_reader.h"
+#include "cli/apply/spec_risks.h"
 #include "cli/apply/spec_writer.h"
 #include "cli/apply/yaml_tree.h"
 #include "cli/command_line.h"
 #include "cli/security/password_input.h"
-#include "client/admin/config_keys.h"
-#include "config/ignored_keys.h"
+#include "client/access/unmatched.h"
 
 namespace moldau::cli {
 namespace {
@@ -34,55 +34,77 @@ class FileApplier {
     std::vector<Error> errors;
     const ClusterSpec wanted = parse_spec(bytes, errors);
     TRY(report(errors, ErrorCode::kInvalidRequest));
-    warn_of_doubtful_names(wanted);
+    warn(doubtful_names(wanted));
     TRY(cluster_.learn_brokers());
-    const auto present = read_counterpart(cluster_, wanted);
-    if (!present) return report({present.error()});
-    SpecChanges changes = compare_specs(wanted, *present, options_.update_passwords);
-    const Passwords passwords = read_passwords(changes.missing, changes.errors);
-    std::ranges::move(validate_spec(cluster_, changes.missing), std::back_inserter(changes.errors));
-    TRY(report(changes.errors));
+    TRY(report(apply_despite_races(wanted)));
     if (!options_.dry_run) {
-      TRY(report(write_spec(cluster_, changes.missing, passwords), ErrorCode::kInvalidConfig,
-                 "a part of the file may have been applied; run the command again for the rest"));
-      await(changes.missing);
-      await_other_brokers(changes.missing);
+      await(changes_.missing);
+      await_other_brokers(changes_.missing);
     }
-    show(changes);
+    show(changes_);
     return {};
   }
 
  private:
-  Status report(const std::vector<Error>& errors, ErrorCode code = ErrorCode::kInvalidConfig,
-                const char* outcome = "nothing was changed") {
+  // Another client, such as a second `moldau apply`, has changed a topic since this one has read it.
+  static bool is_lost_race(const Error& error) {
+    using enum ErrorCode;
+    return error.code == kTopicAlreadyExists || error.code == kInvalidPartitions ||
+           error.code == kUnknownTopicOrPartition || error.code == kLeaderNotAvailable;
+  }
+
+  std::vector<Error> apply_despite_races(const ClusterSpec& wanted) {
+    Retry for_topics(cluster_), for_users(cluster_, cluster_.short_timeout());
+    while (true) {
+      SpecChanges changes;
+      std::vector<Error> errors = attempt(wanted, changes);
+      const bool may_pass =
+          !errors.empty() && (changes.has_partial_user || std::ranges::all_of(errors, is_lost_race));
+      Retry& retry = changes.has_partial_user ? for_users : for_topics;
+      if (!may_pass || !retry.again(ErrorCode::kUnknownTopicOrPartition, "the changes of another client"))
+        return errors;
+    }
+  }
+
+  // Reads the cluster, has it validate the differences, and then removes them.
+  std::vector<Error> attempt(const ClusterSpec& wanted, SpecChanges& changes) {
+    const auto present = read_counterpart(cluster_, wanted);
+    if (!present) return {present.error()};
+    changes = compare_specs(wanted, *present, options_.update_passwords);
+    if (!has_written_) changes_ = changes;
+    std::vector<Error> errors = changes.errors;
+    const Passwords passwords = read_passwords(changes.missing, errors);
+    std::ranges::move(validate_spec(cluster_, changes.missing), std::back_inserter(errors));
+    std::ranges::move(check_new_partitions(changes.missing, *present, std::ssize(cluster_.brokers())),
+                      std::back_inserter(errors));
+    if (errors.empty())
+      errors = validate_spec(cluster_, brokers_with_new_defaults(changes.missing, *present));
+    if (!errors.empty()) return errors;
+    warn(weakened_durability(changes.missing, *present));
+    if (options_.dry_run) return {};
+    has_written_ = true;
+    return write_spec(cluster_, changes.missing, passwords);
+  }
+
+  Status report(const std::vector<Error>& errors, ErrorCode code = ErrorCode::kInvalidConfig) {
     constexpr size_t kMaxShown = 50;
     for (size_t i = 0; i < std::min(errors.size(), kMaxShown); ++i)
       session_.warn(options_.file + ": " + errors[i].message);
     if (errors.size() > kMaxShown)
       session_.warn(fmt::format("and {} more errors", errors.size() - kMaxShown));
-    return errors.empty() ? Status() : fail(code, outcome);
+    if (errors.empty()) return {};
+    return fail(code, has_written_
+                          ? "a part of the file may have been applied; run the command again for the rest"
+                          : "nothing was changed");
   }
 
-  void warn(size_t line, std::string_view text) {
-    session_.warn(fmt::format("{}: line {}: {}", options_.file, line, text));
+  // Once, although an attempt may be repeated.
+  void warn(size_t line, const std::string& text) {
+    if (warned_.emplace(line, text).second)
+      session_.warn(fmt::format("{}: line {}: {}", options_.file, line, text));
   }
-
-  void warn_of_doubtful_names(const ClusterSpec& wanted) {
-    for (const auto& [name, resource] : wanted.resources)
-      for (const auto& [key, setting] : resource.config) {
-        if (const auto warning = unknown_key_warning(name.first, key)) warn(setting.line, *warning);
-        if (name.first != ConfigKind::kBroker || name.second.empty()) continue;
-        if (const auto warning = config::one_broker_warning(name.second, key, setting.value.value_or("")))
-          warn(setting.line, *warning);
-      }
-    std::set<std::string_view> principals;
-    for (const auto& [acl, line] : wanted.acls)
-      if (principals.insert(acl.principal).second && acl.principal.rfind("User:") != 0)
-        warn(line, acl.principal +
-                       " is one principal, which probably matches nobody. Write User:a or [User:a, User:b]");
-    for (const auto& [name, user] : wanted.users)
-      if (name.starts_with("User:"))
-        warn(user.line, "User: becomes part of the user's name. Only ACLs take that prefix");
+  void warn(const SpecWarnings& warnings) {
+    for (const auto& [line, text] : warnings) warn(line, text);
   }
 
   Result<std::string> password_of(const ClusterSpec::User& user) {
@@ -99,11 +121,15 @@ class FileApplier {
   Passwords read_passwords(const ClusterSpec& missing, std::vector<Error>& errors) {
     Passwords passwords;
     for (const auto& [name, user] : missing.users) {
-      if (auto password = password_of(user))
-        passwords[name] = *std::move(password);
-      else
+      auto password = password_of(user);
+      if (!password) {
         errors.push_back(
             error_at_line(user.line, fmt::format("user {}: {}", name, password.error().message)).error());
+        continue;
+      }
+      for (const std::string& warning : password_warnings(*password))
+        warn(user.line, fmt::format("user {}: {}", name, warning));
+      passwords[name] = *std::move(password);
     }
     return passwords;
   }
@@ -152,12 +178,18 @@ class FileApplier {
       session_.warn(
           fmt::format("{} existing password(s) cannot be compared and stay; --update-passwords sets them",
                       changes.kept_passwords));
-    if (options_.dry_run) session_.note_dry_run();
+    if (options_.dry_run)
+      session_.note_dry_run();
+    else if (!changes.table.rows.empty())
+      session_.conclude(fmt::format("Made {}.", count_phrase(std::ssize(changes.table.rows), "change")));
   }
 
   Session& session_;
   Cluster& cluster_;
   const ApplyOptions& options_;
+  SpecChanges changes_;  // as they were before the first write
+  bool has_written_ = false;
+  SpecWarnings warned_;
 };
 
 void add_apply_options(CommandLine& line) {

@@ -57,6 +57,7 @@ class SpecComparison {
     if (std::ranges::includes(old, user.credentials) && (!has_password || keeps_password())) return;
     if (!has_password)
       return refuse(user.line, fmt::format("user {} needs password-file or password-env", name));
+    out_.has_partial_user |= found && !replaces_passwords_ && std::ranges::includes(user.credentials, old);
     if (found && !replaces_passwords_)
       return refuse(
           user.line,

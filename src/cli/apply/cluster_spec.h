@@ -23,6 +23,8 @@ struct ClusterSpec {
     int32_t partitions = -1, replication_factor = -1;  // of a topic; -1: not given
     std::map<std::string, Setting> config{};
     bool is_new = false;  // a topic that has to be created
+    // Of a cluster's resource: what the keys in kDurabilityKeys would be without `config`, as far as that is known.
+    std::map<std::string, std::string, std::less<>> inherited{};
   };
   struct User {
     size_t line = 0;
@@ -40,6 +42,22 @@ struct ClusterSpec {
   std::map<QuotaEntity, Quota> quotas;
 };
 
+inline const ClusterSpec::ResourceName kAllBrokers{ConfigKind::kBroker, ""};
+
+inline constexpr std::string_view kMinInsyncKey = "min.insync.replicas",
+                                  kQuorumAcksKey = "quorum.required.acks",
+                                  kDefaultFactorKey = "default.replication.factor";
+// The keys of topics and of brokers that spec_risks.h judges.
+inline constexpr std::string_view kDurabilityKeys[] = {
+    kMinInsyncKey,           kQuorumAcksKey,
+    kDefaultFactorKey,       "unclean.leader.election.enable",
+    "flush.messages",        "flush.ms",
+    "retention.ms",          "retention.bytes",
+    "cleanup.policy",        "log.flush.interval.messages",
+    "log.flush.interval.ms", "log.retention.ms",
+    "log.retention.minutes", "log.retention.hours",
+    "log.retention.bytes",   "log.cleanup.policy"};
+
 inline bool is_made_by_brokers(std::string_view topic) {
   return is_internal_topic(topic) || topic == kRemoteLogMetadataTopic;
 }
@@ -50,6 +68,8 @@ struct SpecChanges {
   ClusterSpec missing;  // the part of the file that the cluster lacks
   Table table{"changes", {"action", "resource", "key", "old", "new"}, {}};
   std::vector<Error> errors;  // differences that `apply` cannot remove
+  bool has_partial_user =
+      false;  // one of them is a user with only some of its credentials, as while it is created
   int64_t kept_passwords = 0;
 };
 

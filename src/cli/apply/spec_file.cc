@@ -10,14 +10,15 @@
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
 #include "cli/security/acl_selection.h"
+#include "client/access/unmatched.h"
 #include "client/admin/config_keys.h"
 #include "config/auto_heal.h"
 #include "config/cluster_keys.h"
 #include "config/suggestion.h"
 #include "config/tier/skipped_offsets.h"
 #include "config/value.h"
-#include "io/ip_address.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "security/authorizer/host_pattern.h"
 
 namespace moldau::cli {
 namespace spec_file {
@@ -169,8 +170,7 @@ Status read_user(const YamlNode& node, ClusterSpec& spec) {
 // A denial that matches nothing would pass for a protection.
 Status check_can_match(const YamlNode& node, const AclSelection& s) {
   for (const std::string& topic : s.topics)
-    if (topic == "*" ? absl::AsciiStrToLower(s.pattern_type) == "prefixed"
-                     : !is_legal_topic_name(topic) && !is_legal_topic_name(topic + "a"))
+    if (!can_match_topics(topic, absl::AsciiStrToLower(s.pattern_type) == "prefixed"))
       return error_at_line(
           member(node, "topic")->line,
           fmt::format(
@@ -178,8 +178,10 @@ Status check_can_match(const YamlNode& node, const AclSelection& s) {
               topic, kAclPattern));
   for (const auto* hosts : {&s.allow_hosts, &s.deny_hosts})
     for (const std::string& host : *hosts)
-      if (host != "*" && !io::address_bytes(host.substr(0, host.find_first_of("/%"))))
-        return error_at_line(node.line, fmt::format("the host {} must be an IP address", host));
+      if (!authorizer::HostPattern(host).is_valid())
+        return error_at_line(
+            node.line,
+            fmt::format("the host {} must be *, an IP address or a CIDR block such as 10.0.0.0/24", host));
   return {};
 }
 
@@ -200,6 +202,8 @@ Status read_acls(const YamlNode& node, ClusterSpec& spec) {
               count(s.topics, s.groups, s.transactional_ids, s.delegation_tokens, s.user_principals) >
       kMaxAcls)
     return error_at_line(node.line, fmt::format("a file can have at most {} ACLs", kMaxAcls));
+  for (auto* hosts : {&s.allow_hosts, &s.deny_hosts})
+    for (std::string& host : *hosts) host = matching_host(host);
   TRY(check_can_match(node, s));
   const auto acls = acls_to_add(s);
   if (!acls) return error_at_line(node.line, absl::StrReplaceAll(acls.error().message, {{"--", ""}}));
@@ -261,7 +265,16 @@ using Warnings = std::vector<std::string>;
 bool belongs_to_an_operation(std::string_view key) {
   return key.contains(".replication.throttled.") || key == "replica.alter.log.dirs.io.max.bytes.per.second" ||
          key == "cordoned.log.dirs" || key == kDemotedBrokers || key == kAutoHealExcludedBrokers ||
-         key == kRestoringKey || key == kCleanupPaused || key == config::kRemoteSkippedOffsets;
+         key == kRestoringKey || key.starts_with(kMirrorKey) || key == kCleanupPaused ||
+         key == config::kRemoteSkippedOffsets;
+}
+
+// At its first start, the controller copies min.insync.replicas from its file into the configuration of all brokers (KIP-966).
+bool is_stored_by_controller(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& resource,
+                             const std::string& key) {
+  const auto in_file = resource.inherited.find(key);
+  return name == kAllBrokers && key == kMinInsyncKey && in_file != resource.inherited.end() &&
+         resource.config.at(key).value == in_file->second;
 }
 
 void write_resource(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& resource,
@@ -271,7 +284,7 @@ void write_resource(const ClusterSpec::ResourceName& name, const ClusterSpec::Re
   if (resource.replication_factor > 0)
     node.add("replication-factor", std::to_string(resource.replication_factor));
   for (const auto& [key, setting] : resource.config) {
-    if (belongs_to_an_operation(key)) continue;
+    if (belongs_to_an_operation(key) || is_stored_by_controller(name, resource, key)) continue;
     if (setting.value)
       config.add(key, *setting.value);
     else
@@ -316,7 +329,8 @@ void write_acls(const ClusterSpec& spec, YamlNode& section, Warnings& warnings) 
     StandardAcl acl = entry.first;
     YamlNode node = acl_node(acl);
     if (ClusterSpec read_back; !read_acls(node, read_back) || !read_back.acls.contains(acl)) {
-      warnings.push_back("left out an ACL that `moldau apply` would refuse: " + acl_text(acl));
+      warnings.push_back("left out an ACL that `moldau apply` would refuse or spell differently: " +
+                         acl_text(acl));
       continue;
     }
     acl.operation = kAclAny;

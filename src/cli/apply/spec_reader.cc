@@ -3,13 +3,20 @@
 #include <fmt/format.h>
 
 #include "cli/apply/yaml_tree.h"
+#include "cli/usage/needed_acls.h"
 #include "client/admin/overview.h"
 #include "client/admin/reassignments.h"
 #include "client/topics.h"
+#include "config/keys.h"
 #include "protocol/messages/list_config_resources.h"
 
 namespace moldau::cli {
 namespace {
+
+Status needing(std::string_view operation, Status status) {
+  if (!status) status.error() = with_needed_acl(std::move(status.error()), operation);
+  return status;
+}
 
 class SpecReader {
  public:
@@ -41,10 +48,28 @@ class SpecReader {
       for (const ResourceConfigs& configs : described) {
         auto& [name, resource] = *next++;
         if (configs.error) return failure(name, *configs.error);
-        for (const ConfigEntry& entry : configs.entries)
-          if (entry.source == own_source(name)) resource.config[entry.name] = {entry.value};
+        for (const ConfigEntry& entry : configs.entries) add_entry(name, entry, resource);
       }
     }
+    return {};
+  }
+
+  // The configuration of all brokers inherits from their files, and one broker stands for all.
+  Status add_broker_files() {
+    if (!spec.resources.contains(kAllBrokers) || cluster_.brokers().empty()) return {};
+    TRY_ASSIGN(const io::Endpoint at, cluster_.reachable());
+    BrokerId id = cluster_.brokers().begin()->first;
+    for (const auto& entry : cluster_.brokers())
+      if (entry.second.address == at) id = entry.first;
+    const ConfigResource broker{ConfigKind::kBroker, std::to_string(id.value)};
+    TRY_ASSIGN(const auto described,
+               describe_configs(cluster_, {&broker, 1},
+                                {std::vector(std::begin(kDurabilityKeys), std::end(kDurabilityKeys)), true}));
+    for (const ConfigEntry& entry : described.front().entries)
+      for (const ConfigSynonym& synonym : entry.synonyms)
+        if (synonym.value &&
+            (synonym.source == config::Source::kStaticBroker || synonym.source == config::Source::kDefault))
+          spec.resources[kAllBrokers].inherited.emplace(synonym.name, *synonym.value);
     return {};
   }
 
@@ -90,7 +115,18 @@ class SpecReader {
     }
   }
 
+  static void add_entry(const ClusterSpec::ResourceName& name, const ConfigEntry& entry,
+                        ClusterSpec::Resource& resource) {
+    if (entry.source == own_source(name))
+      resource.config[entry.name] = {entry.value};
+    else if (entry.value && config::contains(kDurabilityKeys, entry.name))
+      resource.inherited[entry.name] = *entry.value;
+  }
+
   std::unexpected<Error> failure(const ClusterSpec::ResourceName& name, Error error) const {
+    error =
+        with_needed_acl(std::move(error), name.first == ConfigKind::kTopic ? "Describe and DescribeConfigs"
+                                                                           : "DescribeConfigs");
     if (name.second.empty()) error.message.insert(0, resource_text(name));
     if (const auto at = wanted_.resources.find(name); at != wanted_.resources.end())
       error.message = error_at_line(at->second.line, error.message).error().message;
@@ -117,9 +153,10 @@ Result<ClusterSpec> read_counterpart(Cluster& cluster, const ClusterSpec& wanted
     TRY(reader.add_topics(topics));
   }
   TRY(reader.add_configs());
-  if (!wanted.users.empty()) TRY(reader.add_users());
-  if (!wanted.acls.empty()) TRY(reader.add_acls());
-  if (!wanted.quotas.empty()) TRY(reader.add_quotas());
+  TRY(reader.add_broker_files());
+  if (!wanted.users.empty()) TRY(needing("Describe", reader.add_users()));
+  if (!wanted.acls.empty()) TRY(needing("Describe", reader.add_acls()));
+  if (!wanted.quotas.empty()) TRY(needing("DescribeConfigs", reader.add_quotas()));
   return std::move(reader.spec);
 }
 
@@ -129,7 +166,7 @@ Result<ClusterSpec> read_whole_spec(Cluster& cluster, std::vector<std::string>& 
   TRY_ASSIGN(auto topics, all_topics(cluster));
   std::erase_if(topics, [](const TopicInfo& topic) { return is_made_by_brokers(topic.name); });
   TRY(reader.add_topics(topics));
-  reader.spec.resources[{ConfigKind::kBroker, ""}] = {};
+  reader.spec.resources[kAllBrokers] = {};
   TRY_ASSIGN(const auto described, describe_cluster(cluster, "the cluster"));
   for (const auto& broker : described->brokers) {
     if (broker.is_fenced)
@@ -142,6 +179,7 @@ Result<ClusterSpec> read_whole_spec(Cluster& cluster, std::vector<std::string>& 
   if (!listed && listed.error().code != ErrorCode::kUnsupportedVersion) TRY(listed);
   if (!listed) warnings.emplace_back("left out groups and client-metrics: this cluster cannot list them");
   TRY(reader.add_configs());
+  TRY(reader.add_broker_files());
   TRY(reader.add_users());
   if (const Status acls = reader.add_acls(); !acls && acls.error().code != ErrorCode::kSecurityDisabled)
     TRY(acls);

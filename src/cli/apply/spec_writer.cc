@@ -1,9 +1,13 @@
 #include "cli/apply/spec_writer.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
+#include "cli/usage/needed_acls.h"
+#include "metadata/features.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_cluster.h"
@@ -54,19 +58,23 @@ class SpecWriter {
     return all;
   }
 
-  void note(size_t line, const Status& status) {
-    if (!status) errors_.push_back(error_at_line(line, status.error().message).error());
+  // `operation` is the one that the request needs. The error keeps its code, by which the caller knows a lost race.
+  void note(size_t line, const Status& status, std::string_view operation) {
+    if (status) return;
+    const Error error = with_needed_acl(status.error(), operation);
+    errors_.push_back({error.code, error_at_line(line, error.message).error().message});
   }
 
   // At the line of the longest key that the message names, or else at that of the resource.
-  void note(ConfigKind kind, std::string_view name, const auto& result) {
+  void note(ConfigKind kind, std::string_view name, const auto& result, std::string_view operation) {
     const auto at = spec_.resources.find({kind, std::string(name)});
     if (result.error_code == 0 || at == spec_.resources.end()) return;
     std::pair<size_t, size_t> best{0, at->second.line};
     for (const auto& [key, setting] : at->second.config)
       if (result.error_message.value_or("").contains(key)) best = std::max(best, {key.size(), setting.line});
     note(best.second,
-         std::unexpected(answer_error(resource_text(at->first), result.error_code, result.error_message)));
+         std::unexpected(answer_error(resource_text(at->first), result.error_code, result.error_message)),
+         operation);
   }
 
   // A broker must get the request for its own configuration.
@@ -81,7 +89,7 @@ class SpecWriter {
     TRY_ASSIGN(const auto broker, broker_of({batch.front()->first.first, batch.front()->first.second}));
     TRY_ASSIGN(const auto reply, broker ? cluster_.ask_broker(*broker, request) : cluster_.ask(request));
     for (const auto& result : reply->responses)
-      note(ConfigKind{result.resource_type}, result.resource_name, result);
+      note(ConfigKind{result.resource_type}, result.resource_name, result, "AlterConfigs");
     return {};
   }
 
@@ -119,7 +127,7 @@ class SpecWriter {
           request.topics.back().configs.push_back({key, setting.value});
       }
       TRY_ASSIGN(const auto reply, cluster_.ask(request));
-      for (const auto& result : reply->topics) note(ConfigKind::kTopic, result.name, result);
+      for (const auto& result : reply->topics) note(ConfigKind::kTopic, result.name, result, "Create");
     }
     return {};
   }
@@ -132,7 +140,7 @@ class SpecWriter {
       for (const Entry* entry : batch)
         request.topics.push_back({entry->first.second, entry->second.partitions, std::nullopt});
       TRY_ASSIGN(const auto reply, cluster_.ask(request));
-      for (const auto& result : reply->results) note(ConfigKind::kTopic, result.name, result);
+      for (const auto& result : reply->results) note(ConfigKind::kTopic, result.name, result, "Alter");
     }
     return {};
   }
@@ -142,7 +150,7 @@ class SpecWriter {
       QuotaChange change{entity, {}, !passwords_};
       for (const auto& [key, value] : quota.values) change.operations.push_back({key, value, false});
       const Status done = change_quotas(cluster_, change, entity_text(entity));
-      note(quota.line, done);
+      note(quota.line, done, "AlterConfigs");
       if (!done && done.error().code != ErrorCode::kInvalidRequest) break;
     }
     return {};
@@ -161,9 +169,29 @@ class SpecWriter {
                          "users and ACLs need the permission Alter on the cluster");
   }
 
+  Status check_metadata_version() {
+    TRY_ASSIGN(const io::Endpoint at, cluster_.reachable());
+    TRY_ASSIGN(const BrokerVersions* versions, cluster_.versions_of(at));
+    const auto& features = versions->message.finalized_features;
+    const auto level = std::ranges::find(features, kMetadataVersionFeature,
+                                         &protocol::ApiVersionsResponse::FinalizedFeatureKey::name);
+    if (level == features.end()) return {};
+    const auto require = [&](std::string_view version, size_t line, std::string_view what) -> Status {
+      if (level->max_version_level >= find_metadata_version(version)->level) return {};
+      return error_at_line(line, fmt::format("{} needs metadata.version {} or later", what, version));
+    };
+    if (!spec_.users.empty()) TRY(require("3.5-IV2", spec_.users.begin()->second.line, "a SCRAM user"));
+    for (const auto& [acl, line] : spec_.acls)
+      if (acl.host.contains('/')) return require("4.4-IV1", line, "a CIDR block");
+    return {};
+  }
+
   Status grant_access() {
     if (spec_.users.empty() && spec_.acls.empty()) return {};
-    if (!passwords_) return check_may_grant();
+    if (!passwords_) {
+      TRY(check_metadata_version());
+      return check_may_grant();
+    }
     for (const auto& [name, user] : spec_.users)
       for (const auto& [mechanism, iterations] : user.credentials)
         TRY(set_credential(cluster_, name, mechanism, passwords_->at(name), iterations));

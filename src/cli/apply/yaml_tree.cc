@@ -77,6 +77,17 @@ class YamlReader {
     return {};
   }
 
+  void read_scalar(YamlNode& node) const {
+    const auto& scalar = event_.data.scalar;
+    node.text.assign(reinterpret_cast<const char*>(scalar.value), scalar.length);
+    // `>` and `|` end the text with a line break, which is not meant as a part of a name or value of one line.
+    const bool is_block =
+        scalar.style == YAML_FOLDED_SCALAR_STYLE || scalar.style == YAML_LITERAL_SCALAR_STYLE;
+    if (is_block && !node.text.empty() && node.text.find('\n') == node.text.size() - 1) node.text.pop_back();
+    const bool is_null = node.text.empty() || node.text == "~" || equal_ignoring_case(node.text, "null");
+    node.kind = is_null && scalar.plain_implicit != 0 ? Kind::kNull : Kind::kText;
+  }
+
   // The current event begins it.
   Result<YamlNode> read_node(size_t depth) {
     const auto& data = event_.data;
@@ -91,11 +102,7 @@ class YamlReader {
     if (!tag.empty() && tag != YAML_STR_TAG)
       return error_at_line(line(), "tags are not supported; put text with ! in quotes");
     YamlNode node{.kind = event_.type == YAML_MAPPING_START_EVENT ? Kind::kMap : Kind::kList, .line = line()};
-    if (event_.type == YAML_SCALAR_EVENT) {
-      node.text.assign(reinterpret_cast<const char*>(data.scalar.value), data.scalar.length);
-      const bool is_null = node.text.empty() || node.text == "~" || equal_ignoring_case(node.text, "null");
-      node.kind = is_null && data.scalar.plain_implicit != 0 ? Kind::kNull : Kind::kText;
-    }
+    if (event_.type == YAML_SCALAR_EVENT) read_scalar(node);
     TRY(charge(node, depth));
     if (node.kind >= Kind::kList) TRY(read_children(node, depth + 1));
     if (node.kind == Kind::kMap) TRY(pair_up(node));

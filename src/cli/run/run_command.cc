@@ -8,10 +8,14 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <ostream>
+#include <sstream>
 
 #include "base/escape.h"
+#include "cli/apply/spec_file.h"
+#include "cli/apply/spec_risks.h"
 #include "cli/command_line.h"
 #include "cli/playground/description.h"
 #include "cli/playground/folder.h"
@@ -64,7 +68,8 @@ void add_run_options(CLI::App& app, RunOptions& options) {
       ->type_name("FILE")
       ->check(CLI::ExistingFile.description(""));
   app.add_option("--nodes", options.nodes,
-                 "the number of nodes; `moldau playground kill 2` and its like control them")
+                 "the number of nodes, or 3 if the file of --apply needs them; `moldau playground kill 2` "
+                 "and its like control them")
       ->check(CLI::IsMember({1, playground::kNodeCount}))
       ->capture_default_str();
   app.add_option("--port", options.port,
@@ -73,6 +78,20 @@ void add_run_options(CLI::App& app, RunOptions& options) {
   app.add_option("--override", options.overrides, "key=value for all nodes; may be repeated")
       ->allow_extra_args(false);
   app.add_flag("--keep", options.keep, "keep the folder with the nodes' data and logs");
+}
+
+// `moldau apply` reports what is wrong with the file. A pipe is left to it, because it can be read only once.
+int64_t nodes_needed_by(const std::string& file) {
+  constexpr uintmax_t kMaxBytes = 64 << 20;
+  std::error_code failure;
+  if (!std::filesystem::is_regular_file(file, failure) ||
+      std::filesystem::file_size(file, failure) > kMaxBytes)
+    return 1;
+  std::ostringstream bytes;
+  bytes << std::ifstream(file, std::ios::binary).rdbuf();
+  std::vector<Error> errors;
+  const ClusterSpec spec = parse_spec(bytes.view(), errors);
+  return errors.empty() ? brokers_needed(spec) : 1;
 }
 
 class TestRun {
@@ -236,6 +255,13 @@ int run_command(std::span<const std::string> args, std::ostream& out, std::ostre
     return kWrongUse;
   }
   if (dashes != args.end()) options.command.assign(dashes + 1, args.end());
+  if (const int64_t needed = nodes_needed_by(options.file);
+      needed > options.nodes && needed <= playground::kNodeCount) {
+    const bool is_given = app.count("--nodes") > 0;
+    if (!is_given) options.nodes = playground::kNodeCount;
+    warn(options.file + " needs more than one broker" +
+         (is_given ? "; use --nodes 3" : ", so three nodes start"));
+  }
   const Result<Ending> ending = TestRun(options, out, warn).run();
   if (ending) return ending->signal == 0 ? ending->code : end_by_signal(ending->signal);
   warn(ending.error().message);
