@@ -143,6 +143,11 @@ std::string change_text(ConfigKind kind, const AlterRequest::AlterableConfig& ch
                      is_set({kind, ""}, old->source) ? "" : " by default");
 }
 
+std::string resources_phrase(const std::string& kind, const std::vector<std::string>& names) {
+  if (kind == "broker" && names == std::vector<std::string>{"default"}) return "all brokers";
+  return names_phrase(kind == "client-metrics" ? "subscription" : kind, names);
+}
+
 Status alter(Session& session, const AlterConfigOptions& options) {
   TRY(session.cluster.learn_brokers());
   TRY_ASSIGN(const auto configs, changes(options));
@@ -161,6 +166,7 @@ Status alter(Session& session, const AlterConfigOptions& options) {
     if (const auto warning = unknown_key_warning(kind, change.name)) session.warn(*warning);
   const ConfigsByName before = configs_before(session.cluster, resources, configs);
   Table table{"changed", {"name"}, {}};
+  std::vector<std::string> changed;
   const auto take = [&](const protocol::IncrementalAlterConfigsResponse& response) {
     for (const auto& resource : response.responses) {
       const std::string_view name = resource.resource_name.empty() ? "default" : resource.resource_name;
@@ -168,7 +174,7 @@ Status alter(Session& session, const AlterConfigOptions& options) {
         session.failed(answer_error(name, resource.error_code, resource.error_message));
         continue;
       }
-      table.rows.push_back({name});
+      table.rows.push_back({changed.emplace_back(name)});
       const auto old = before.find(resource.resource_name);
       for (const auto& change : configs) {
         session.warn(fmt::format("{} {}: {}", options.kind, name,
@@ -190,7 +196,9 @@ Status alter(Session& session, const AlterConfigOptions& options) {
     else
       session.failed(reply.error());
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  session.conclude(fmt::format("{} the configuration of {}.", options.dry_run ? "Would change" : "Changed",
+                               resources_phrase(options.kind, changed)),
+                   table);
   if (options.dry_run) session.note_dry_run();
   return {};
 }

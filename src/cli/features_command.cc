@@ -104,6 +104,35 @@ Status warn_of_unknown_features(Session& session, const std::vector<Change>& cha
   return {};
 }
 
+// The controller would advise a downgrade, which metadata.version rarely allows.
+Status refuse_lower_levels(Session& session, const std::vector<Change>& changes) {
+  TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
+  TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));
+  for (const Change& change : changes)
+    for (const auto& now : versions->message.finalized_features)
+      if (now.name == change.name && now.max_version_level > change.level)
+        return fail(
+            ErrorCode::kInvalidUpdateVersion,
+            fmt::format("nothing was changed: {} is at {} already, which is higher than {}{}", change.name,
+                        level_text(change.name, now.max_version_level), level_text(change.name, change.level),
+                        change.name == kMetadataVersionFeature || change.name == kKraftFeature
+                            ? ""
+                            : ". `moldau features downgrade` lowers a level"));
+  return {};
+}
+
+// After an election, the voters need a moment to report their features. Only the text tells that refusal from a final one.
+Result<Reply<protocol::UpdateFeaturesResponse>> send_update(Cluster& cluster,
+                                                            const protocol::UpdateFeaturesRequest& request) {
+  for (Retry retry(cluster);;) {
+    TRY_ASSIGN(auto reply, cluster.ask(request, {1, 2}));
+    const std::string_view why = reply->error_message.value_or("");
+    const bool may_pass = why.contains("hasn't reported support") || why.contains("has not registered");
+    if (!may_pass || !retry.again(ErrorCode::kNotController, "all voters to report their features"))
+      return reply;
+  }
+}
+
 Status update(Session& session, const std::vector<Change>& changes, UpgradeType type, bool dry_run) {
   if (changes.empty())
     return fail(ErrorCode::kInvalidRequest,
@@ -116,7 +145,10 @@ Status update(Session& session, const std::vector<Change>& changes, UpgradeType 
     request.feature_updates.push_back({.feature = change.name,
                                        .max_version_level = change.level,
                                        .upgrade_type = static_cast<int8_t>(type)});
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request, {1, 2}));
+  TRY_ASSIGN(const auto reply, send_update(session.cluster, request));
+  // Only after a refusal, because the broker's levels may be outdated.
+  if (type == UpgradeType::kUpgrade && ErrorCode{reply->error_code} == ErrorCode::kInvalidUpdateVersion)
+    TRY(refuse_lower_levels(session, changes));
   if (reply->error_code != 0)
     return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
   for (const auto& result : reply->results)

@@ -159,6 +159,20 @@ Status send_lines(Session& session, const ProduceOptions& options, const RecordE
   return sender.flush();
 }
 
+std::string sent_sentence(const std::string& topic, const Sender& sender) {
+  int64_t records = 0;
+  for (const auto& entry : sender.sent()) records += entry.second.records;
+  const std::string start = "Sent " + count_phrase(records, "record");
+  if (sender.sent().size() != 1)
+    return fmt::format("{} to {} partitions of topic {}.", start, sender.sent().size(), topic);
+  const auto& [partition, sent] = *sender.sent().begin();
+  const std::string offsets = sent.first_offset < 0 ? ""
+                              : records == 1
+                                  ? fmt::format(", at offset {}", sent.first_offset)
+                                  : fmt::format(", at offsets {} to {}", sent.first_offset, sent.last_offset);
+  return fmt::format("{} to partition {} of topic {}{}.", start, partition, topic, offsets);
+}
+
 Status produce(Session& session, const ProduceOptions& options) {
   TRY_ASSIGN(const SenderOptions how, sender_options(options));
   if (options.schemas.key.is_set() && options.input != "json" && options.key_separator.empty())
@@ -175,7 +189,7 @@ Status produce(Session& session, const ProduceOptions& options) {
     const auto known = [](int64_t offset) { return offset < 0 ? Cell() : Cell(offset); };
     table.rows.push_back({options.topic, partition, s.records, known(s.first_offset), known(s.last_offset)});
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  session.conclude(sent_sentence(options.topic, sender), table);
   return sent;
 }
 

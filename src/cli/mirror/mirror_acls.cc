@@ -51,6 +51,7 @@ Status compare_acls_with(Session& session, Cluster& source, const MirrorAclOptio
   if (!theirs) return fail(theirs.error().code, "in the source: " + theirs.error().message);
   TRY_ASSIGN(const AclSet ours, find_acls(session.cluster, {AclFilter()}));
   Table table{"acls", {"change", "applied", "acl"}, {}};
+  int64_t added = 0, removed = 0;
   // In this order, no moment allows more than the state before or the state after.
   for (const auto& [adds, permission] :
        {std::pair(true, kDenyingAcl), {false, kAllowingAcl}, {true, kAllowingAcl}, {false, kDenyingAcl}}) {
@@ -58,6 +59,7 @@ Status compare_acls_with(Session& session, Cluster& source, const MirrorAclOptio
         adds ? acls_only_in(*theirs, ours, permission) : acls_only_in(ours, *theirs, permission);
     const bool applies = adds ? options.apply : options.remove;
     if (applies) TRY(change_mirrored_acls(session.cluster, acls, adds));
+    if (applies) (adds ? added : removed) += std::ssize(acls);
     for (const StandardAcl& acl : acls)
       table.rows.push_back({adds ? "add" : "remove", applies, acl_text(acl)});
   }
@@ -65,6 +67,8 @@ Status compare_acls_with(Session& session, Cluster& source, const MirrorAclOptio
   if (!users) session.warn(users.error().message);
   print(session.out, session.format,
         Description{{{"missing_users", users ? Cell(*users) : Cell()}}, {std::move(table)}});
+  if (options.apply || options.remove)
+    session.conclude(fmt::format("Added {} and removed {}.", count_phrase(added, "ACL"), removed));
   return {};
 }
 

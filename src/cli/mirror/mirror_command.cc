@@ -77,14 +77,23 @@ Status create_mirror(Session& session, const MirrorSetup& setup) {
     TRY(enable_mirrors(session));
     TRY(alter_mirror(session.cluster, scope, "create", settings));
   }
-  return show_changed_mirror(session, scope, mirror::State::kMirroring);
+  TRY(show_changed_mirror(session, scope, mirror::State::kMirroring));
+  session.conclude(fmt::format("Created mirror {}.", scope.name));
+  return {};
 }
 
 Status change_mirror(Session& session, const MirrorScope& scope, std::string_view action,
                      const config::Properties& settings = {}) {
   TRY(alter_mirror(session.cluster, scope, action, settings));
-  return show_changed_mirror(session, scope,
-                             action == "pause" ? mirror::State::kPaused : mirror::State::kMirroring);
+  TRY(show_changed_mirror(session, scope,
+                          action == "pause" ? mirror::State::kPaused : mirror::State::kMirroring));
+  if (action != "recover")
+    session.conclude(fmt::format("Mirror {} has {} copying{}.", scope.name,
+                                 action == "pause"    ? "paused"
+                                 : action == "resume" ? "resumed"
+                                                      : "started",
+                                 scope.topics.empty() ? "" : " " + names_phrase("topic", scope.topics)));
+  return {};
 }
 
 // Succeeds only if the partitions have passed the check.
@@ -104,6 +113,7 @@ Status recover_mirror(Session& session, const MirrorScope& scope) {
         });
     return awaited;
   }));
+  session.conclude(fmt::format("Mirror {} has passed the check and copies again.", scope.name));
   return {};
 }
 
@@ -182,7 +192,8 @@ void add_mirror_changes(CommandLine& line) {
   add_mirror_name(line.add("delete", "forget a mirror that has stopped; its topics stay",
                            [o](Session& s) -> Status {
                              TRY(alter_mirror(s.cluster, o->scope, "delete"));
-                             print(s.out, s.format, Description{{{"deleted", o->scope.name}}, {}});
+                             s.conclude(fmt::format("Deleted mirror {}. Its topics stay.", o->scope.name),
+                                        Description{{{"deleted", o->scope.name}}, {}});
                              return {};
                            }),
                   o->scope.name);

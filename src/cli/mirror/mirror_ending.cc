@@ -222,6 +222,9 @@ class Promotion {
                          group)});
     }
     print(session_.out, session_.format, table);
+    if (session_.exit_code == kDone)
+      session_.conclude(fmt::format("Promoted {}. Clients can now write here.",
+                                    count_phrase(std::ssize(stopped.topics), "topic")));
     return {};
   }
 
@@ -385,6 +388,8 @@ Status recopy_topics(Session& session, const MirrorEnding& options) {
                                                       return {};
                                                     }));
   print_mirror(session, again, false);
+  session.conclude(fmt::format("Mirror {} copies {} again from the beginning.", options.scope.name,
+                               names_phrase("topic", options.scope.topics)));
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ostream>
 
 namespace moldau::cli {
@@ -24,11 +25,28 @@ Status send_elections(Session& session, const protocol::ElectLeadersRequest& req
   return {};
 }
 
+std::vector<std::string> elected_names(const Table& elected) {
+  std::vector<std::string> names;
+  for (const std::vector<Cell>& row : elected.rows) names.push_back(row[0].text + "-" + row[1].text);
+  return names;
+}
+
 }  // namespace
+
+Result<std::vector<TopicInfo>> topics_for_election(Cluster& cluster, const ElectionScope& scope) {
+  TRY_ASSIGN(auto topics, all_topics(cluster));
+  for (const std::string& name : scope.topics) {
+    if (std::ranges::find(topics, name, &TopicInfo::name) != topics.end()) continue;
+    TRY_ASSIGN(const auto named, named_topics(cluster, std::span(&name, 1)));
+    if (!named.empty() && named.front().error == ErrorCode::kTopicAuthorizationFailed)
+      return std::unexpected(no_topic(named.front()));
+  }
+  return topics;
+}
 
 Status elect_leaders(Session& session, ElectionType type, const ElectionScope& scope) {
   TRY(check_scope(scope));
-  TRY_ASSIGN(const auto topics, all_topics(session.cluster));
+  TRY_ASSIGN(const auto topics, topics_for_election(session.cluster, scope));
   TRY_ASSIGN(auto requests, election_requests(topics, scope));
   Table elected{"elections", {"topic", "partition", "result"}, {}};
   for (protocol::ElectLeadersRequest& request : requests) {
@@ -40,7 +58,10 @@ Status elect_leaders(Session& session, ElectionType type, const ElectionScope& s
     }
   }
   if (!elected.rows.empty() || session.format == Format::kJson)
-    print(session.out, session.format, elected);
+    session.conclude(
+        fmt::format("Elected {} leader for {}.", type == ElectionType::kUnclean ? "a new" : "the preferred",
+                    names_phrase("partition", elected_names(elected))),
+        elected);
   else if (session.exit_code == kDone)
     session.out << "no partition needs an election\n";
   if (type == ElectionType::kUnclean && !elected.rows.empty())

@@ -12,4 +12,7 @@ Status elect_leaders(Session& session, ElectionType type, const ElectionScope& s
 // Prints the replicas of each partition without a leader: which one would lead, and what the others would lose.
 Status preview_unclean_elections(Session& session, const ElectionScope& scope);
 
+// All topics. Fails if the scope names one that ACLs hide, which would otherwise pass for missing.
+Result<std::vector<TopicInfo>> topics_for_election(Cluster& cluster, const ElectionScope& scope);
+
 }  // namespace moldau::cli

@@ -3,6 +3,7 @@
 
 #include <ostream>
 #include <set>
+#include <span>
 
 #include "cli/operate/elect_action.h"
 #include "client/admin/controller_reports.h"
@@ -18,6 +19,14 @@ struct CandidateList {
   std::set<int32_t> silent_brokers;
 };
 
+// The controller compares only the logs that were reported, so with a silent replica its figure is a lower bound.
+void mark_losses_as_unknown(std::span<std::vector<Cell>> rows) {
+  for (std::vector<Cell>& row : rows)
+    for (Cell& lost : std::span(row).last(2))
+      if (const int64_t* count = std::get_if<int64_t>(&lost.data))
+        lost.text = *count == 0 ? "unknown" : "at least " + lost.text;
+}
+
 Status add_candidates(Session& session, std::string_view topic, int32_t partition, CandidateList& list) {
   TRY_ASSIGN(const json::Value history, request_partition_history(session.cluster, topic, partition));
   if (json::as_integer<int32_t>(json::find(json::find(&history, "now"), "leader")).value_or(0) >= 0)
@@ -28,6 +37,8 @@ Status add_candidates(Session& session, std::string_view topic, int32_t partitio
                 "the active controller runs an older Moldau, which cannot preview an election");
   const int32_t winner = json::as_integer<int32_t>(json::find(election, "winner")).value_or(-1);
   if (winner < 0) session.warn(fmt::format("{}-{}: no replica can be elected now", topic, partition));
+  const size_t first_row = list.table.rows.size();
+  std::set<int32_t> silent;
   for (const json::Value& replica : json::elements(json::find(election, "replicas"))) {
     const auto number = [&](std::string_view key) {
       return json::as_integer<int64_t>(json::find(&replica, key));
@@ -37,7 +48,7 @@ Status add_candidates(Session& session, std::string_view topic, int32_t partitio
     const std::string_view result = broker == winner                ? "would lead"
                                     : can_lead && *can_lead == true ? "candidate"
                                                                     : "unavailable";
-    if (!number("log_end_offset") && broker != winner) list.silent_brokers.insert(broker);
+    if (!number("log_end_offset") && broker != winner) silent.insert(broker);
     if (broker == winner && number("log_end_offset") == 0)
       session.warn(
           fmt::format("{}-{}: broker {} has reported no records: whatever a missing log holds would be lost",
@@ -50,6 +61,8 @@ Status add_candidates(Session& session, std::string_view topic, int32_t partitio
                                number("last_epoch"), number("lost_offsets"),
                                number("lost_committed_offsets")});
   }
+  if (!silent.empty()) mark_losses_as_unknown(std::span(list.table.rows).subspan(first_row));
+  list.silent_brokers.merge(silent);
   return {};
 }
 
@@ -74,7 +87,7 @@ bool warn_of_conflicts(Session& session,
 
 Status preview_unclean_elections(Session& session, const ElectionScope& scope) {
   TRY(check_scope(scope));
-  TRY_ASSIGN(const auto topics, all_topics(session.cluster));
+  TRY_ASSIGN(const auto topics, topics_for_election(session.cluster, scope));
   TRY_ASSIGN(const auto requests, election_requests(topics, scope));
   std::set<std::pair<std::string_view, int32_t>> leaderless, under_replicated;
   for (const TopicInfo& topic : topics)

@@ -73,11 +73,12 @@ Status change_voters(Session& session, Request request, std::string_view result)
         answer_error(fmt::format("node {}", request.voter_id), reply->error_code, reply->error_message));
     return {};
   }
-  print(session.out, session.format,
-        Description{{{"node", request.voter_id},
-                     {"directory_id", request.voter_directory_id.text()},
-                     {"result", result}},
-                    {}});
+  session.conclude(
+      fmt::format("Node {} is {} a voter.", request.voter_id, result == "added" ? "now" : "no longer"),
+      Description{{{"node", request.voter_id},
+                   {"directory_id", request.voter_directory_id.text()},
+                   {"result", result}},
+                  {}});
   return {};
 }
 
@@ -89,7 +90,8 @@ Status unregister_controller(Session& session, const health::QuorumView& view, i
              session.cluster.ask(protocol::UnregisterControllerRequest{.controller_id = id}));
   if (reply->error_code != 0)
     return std::unexpected(answer_error(fmt::format("node {}", id), reply->error_code, reply->error_message));
-  print(session.out, session.format, Description{{{"node", id}, {"result", "unregistered"}}, {}});
+  session.conclude(fmt::format("Unregistered controller {}.", id),
+                   Description{{{"node", id}, {"result", "unregistered"}}, {}});
   return {};
 }
 

@@ -47,7 +47,10 @@ class ScrubRun {
     std::vector<int32_t> cancelled;
     for (const auto& [id, reply] : nodes_.ask(running, storage_query(StorageAction::kCancelScrub)))
       reply ? cancelled.push_back(id) : session_.failed(reply.error());
-    print(session_.out, session_.format, Description{{{"cancelled_on", cancelled}}, {}});
+    session_.conclude(cancelled.empty() ? "No scrub was cancelled."
+                                        : fmt::format("Cancelled the scrub on {}.",
+                                                      count_phrase(std::ssize(cancelled), "node")),
+                      Description{{{"cancelled_on", cancelled}}, {}});
     return {};
   }
 

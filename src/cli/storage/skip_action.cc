@@ -153,7 +153,11 @@ Status skip_damage(Session& session, const SkipArguments& arguments) {
     add_rows(id, plan.ranges.at(id));
   }
   print(session.out, session.format, table);
-  if (arguments.dry_run) session.note_dry_run();
+  if (arguments.dry_run)
+    session.note_dry_run();
+  else if (!table.rows.empty())
+    session.conclude(
+        fmt::format("Consumers of {}-{} now skip these offsets.", arguments.topic, arguments.partition));
   return {};
 }
 

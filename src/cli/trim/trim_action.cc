@@ -82,14 +82,19 @@ std::map<int32_t, std::optional<int64_t>> freed_bytes(Session& session, const To
   return freed;
 }
 
+int64_t trimmed_offsets(const TrimPlan& plan) {
+  int64_t offsets = 0;
+  for (const auto& entry : plan) offsets += entry.second.new_start - entry.second.start;
+  return offsets;
+}
+
 Status trim_topic(Session& session, const TrimOptions& options) {
   TRY_ASSIGN(const TopicInfo topic, existing_topic(session.cluster, options.topic));
   TRY_ASSIGN(TrimPlan plan, plan_with_advice(session, topic, options));
   const bool previews = options.dry_run || (session.interactive && !options.yes);
   auto freed = previews ? freed_bytes(session, topic, plan) : std::map<int32_t, std::optional<int64_t>>();
   if (!options.dry_run) {
-    int64_t records = 0;
-    for (const auto& entry : plan) records += entry.second.new_start - entry.second.start;
+    const int64_t records = trimmed_offsets(plan);
     if (records > 0 && session.interactive && !options.yes &&
         !session.confirm(fmt::format("Delete up to {} records of {}?", records, options.topic)))
       return fail(ErrorCode::kPolicyViolation, "cancelled; nothing was deleted");
@@ -101,8 +106,17 @@ Status trim_topic(Session& session, const TrimOptions& options) {
     table.rows.push_back({options.topic, index, p.start, p.new_start, p.end, p.new_start - p.start});
     if (options.dry_run) table.rows.back().push_back(size_cell(freed[index]));
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
-  if (options.dry_run) session.note_dry_run();
+  if (options.dry_run) {
+    if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+    session.note_dry_run();
+    return {};
+  }
+  const int64_t deleted = trimmed_offsets(plan);
+  session.conclude(
+      deleted == 0
+          ? fmt::format("Nothing was deleted: topic {} has no record before that point.", options.topic)
+          : fmt::format("Deleted up to {} of topic {}.", count_phrase(deleted, "record"), options.topic),
+      table);
   return {};
 }
 

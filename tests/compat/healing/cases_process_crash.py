@@ -180,7 +180,9 @@ def an_unclean_election_is_previewed_without_the_admin_port(context):
         rows = answer(second, "elect", "unclean", "--all", "--dry-run")
         return [(row["broker"], row["result"], row["log_end_offset"], row["lost_committed_offsets"]) for row in rows]
     wait_until(lambda: candidates() == [(1, "unavailable", None, None), (2, "candidate", 0, 0), (3, "would lead", 5, 5)], 30, candidates)
-    assert "broker 1 has not reported" in moldau(second, "elect", "unclean", topic, "--dry-run").stderr
+    preview = moldau(second, "elect", "unclean", topic, "--dry-run")
+    assert "broker 1 has not reported" in preview.stderr
+    assert "unknown" in preview.stdout and "at least 5" in preview.stdout, preview
     assert cluster.partitions(topic)[0]["leader_id"] == -1
     moldau(second, "elect", "unclean", topic)
     cluster.wait_for(topic, lambda p: p["leader_id"] == 3, "the previewed leader")
