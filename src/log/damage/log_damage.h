@@ -15,43 +15,35 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "log/damage/log_status.h"
 
 namespace moldau {
 
 inline constexpr Offset kBeyondAnyOffset{INT64_MAX};
 
-// What a damaged batch still shows of itself. Any field may be the damaged one.
-struct DamagedHeader {
-  OffsetAndEpoch base;
-  uint32_t stored_crc = 0;
-  std::optional<uint32_t> computed_crc = std::nullopt;
-
-  bool matches(OffsetAndEpoch other, uint32_t crc) const {
-    return other == base && (crc == stored_crc || crc == computed_crc);
-  }
-  bool operator==(const DamagedHeader&) const = default;
-};
+// Two reasons of a DamagedRange whose records are intact.
+inline constexpr std::string_view kWrongLeaderEpoch = "the leader epoch is wrong";
+inline constexpr std::string_view kWrongHeaderSum = "an offset or a leader epoch in this segment has changed";
 
 struct DamagedRange {
   Offset first{0};  // may be below the log start offset
   Offset end{0};    // exclusive. Equal to `first`: stray bytes that hide no record
   Offset segment{0};
   int64_t begin_byte = 0;
-  int64_t end_byte = 0;                                      // equal to begin_byte: the bytes are gone
-  std::string reason;                                        // such as "the checksum is wrong"
-  std::optional<DamagedHeader> first_header = std::nullopt;  // if it can still be read
+  int64_t end_byte = 0;  // equal to begin_byte: the bytes are gone
+  std::string reason;    // such as "the checksum is wrong"
   bool operator==(const DamagedRange&) const = default;
 };
 
 // The producer state was computed from batches of which some were damaged. It is computed again after their repair.
-struct StateDoubt {
+struct StaleProducerState {
   Offset from{0};  // the base offset of the first segment whose transaction index may be wrong
   Offset end =
       kBeyondAnyOffset;  // of the last one; without an end, the snapshots and the present state may be wrong too
   Offset transactions = kBeyondAnyOffset;  // from here up to `end`, it is unknown which records are aborted
 
   bool covers(Offset segment) const { return segment >= from && segment < end; }
-  bool operator==(const StateDoubt&) const = default;
+  bool operator==(const StaleProducerState&) const = default;
 };
 
 using DamageRow = std::array<int64_t, 4>;  // a kind, and up to three offsets
@@ -65,25 +57,17 @@ class LogDamage {
   bool contains(Offset offset) const;
   // True: call repair_locally(). It needs no other replica.
   bool needs_local_repair() const;
-  // False: nothing is damaged, suspected or in doubt.
-  bool any() const { return !ranges_.empty() || !suspects_.empty() || !bad_indexes_.empty() || doubt_; }
+  // False: nothing is damaged, suspected or stale.
+  bool any() const { return !ranges_.empty() || !suspects_.empty() || !bad_indexes_.empty() || stale_; }
 
   // Nothing proves that the ranges below this offset had records. What no replica has of them was deleted.
   Offset presumed_end() const { return presumed_end_; }
 
-  // A range ends here whose epochs recovery could not learn. If an epoch seems to end here too, it may have ended earlier.
-  bool hides_epochs_before(Offset end) const { return hiding_ends_.contains(end); }
-
-  // Recovery has found synced records up to here missing at the log's end. It lasts until the controller knows; 0: none.
-  Offset lost_end() const { return lost_end_; }
-  void set_lost_end(Offset end);
-  // The log was created in the place of a missing one, and has not been in sync since. The former one may have more records.
-  bool replaces_missing_log() const { return replaces_missing_log_; }
-  void set_replaces_missing_log(bool replaces);
-  // A start could not prove the log complete, and it has not caught up with a leader since. It may be an old copy of the
-  // replica, which lacks tombstones that the others have compacted away.
-  bool is_unverified() const { return is_unverified_; }
-  void set_unverified(bool unverified);
+  LogStatus status() const { return status_; }
+  // The high watermark that the replica had known, if a start found the log to end below it; otherwise 0.
+  Offset lost_high_watermark() const { return lost_high_watermark_; }
+  void lower_status(LogStatus status, Offset lost_high_watermark = Offset(0));
+  void set_complete();
 
   // Asks the log's owner to check the segment that holds `offset`.
   void suspect(Offset offset);
@@ -97,18 +81,17 @@ class LogDamage {
   void set_ranges(Offset segment, const std::vector<DamagedRange>& ranges);
   const std::set<Offset>& bad_indexes() const { return bad_indexes_; }  // base offsets of segments
   void set_bad_indexes(Offset segment, bool bad);
-  const std::optional<StateDoubt>& doubt() const { return doubt_; }
-  void add_doubt(StateDoubt doubt);
-  void clear_doubt();
-  bool can_resolve_doubt() const;
-  // The doubt lasts until the remote tier has supplied the producer state at the first local segment.
+  const std::optional<StaleProducerState>& stale_producer_state() const { return stale_; }
+  void add_stale_producer_state(StaleProducerState stale);
+  void clear_stale_producer_state();
+  bool can_rebuild_producer_state() const;
+  // The producer state stays stale until the remote tier has supplied the producer state at the first local segment.
   bool lacks_first_snapshot() const { return lacks_first_snapshot_; }
   void set_lacks_first_snapshot(bool lacks);
   bool hides_nothing(const DamagedRange& range) const {
     return range.first == range.end || range.end <= log_start_;
   }
   void set_presumed_end(Offset end) { presumed_end_ = end; }  // before those ranges are set
-  void add_hidden_epochs(Offset range_end);                   // after that range is set
   void set_log_start(Offset log_start);
   // A repair has brought records that compaction must see again, whatever its checkpoint says.
   Offset dirty_from() const { return dirty_from_; }
@@ -125,14 +108,12 @@ class LogDamage {
   std::vector<DamagedRange> ranges_;
   std::set<Offset> suspects_;
   std::set<Offset> bad_indexes_;
-  std::optional<StateDoubt> doubt_;
+  std::optional<StaleProducerState> stale_;
   Offset log_start_{0};
   Offset presumed_end_{0};
-  Offset lost_end_{0};
+  LogStatus status_ = LogStatus::kComplete;
+  Offset lost_high_watermark_{0};
   bool lacks_first_snapshot_ = false;
-  bool replaces_missing_log_ = false;
-  bool is_unverified_ = false;
-  std::set<Offset> hiding_ends_;
   Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;
   std::function<void()> listener_;

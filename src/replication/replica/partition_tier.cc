@@ -19,13 +19,13 @@ std::unexpected<Error> segment_outdated() {
 
 // The latest epoch, up to the log's first one, in which the remote tier has `offset`. nullopt: the metadata is not loaded.
 std::optional<LeaderEpoch> remote_epoch_at(const PartitionLog& owner, Offset offset, LeaderEpoch latest) {
-  ports::EpochStarts lineage{{offset, latest}};
-  for (; lineage[0].epoch != kNoLeaderEpoch; --lineage[0].epoch.value) {
-    const auto end = owner.host().remote_logs->covered_end(owner.identity().id, lineage, offset);
+  ports::EpochStarts epoch_history{{offset, latest}};
+  for (; epoch_history[0].epoch != kNoLeaderEpoch; --epoch_history[0].epoch.value) {
+    const auto end = owner.host().remote_logs->covered_end(owner.identity().id, epoch_history, offset);
     if (!end) return std::nullopt;
     if (*end > offset) break;
   }
-  return lineage[0].epoch;
+  return epoch_history[0].epoch;
 }
 
 }  // namespace
@@ -104,17 +104,16 @@ void PartitionTier::check(const ClosedSegment& segment, const std::shared_ptr<Se
   if (work->done()) {
     if (!assign_leading_epochs(owner_, LeadingEpochs::kAll))
       return done(fail(ErrorCode::kReplicaNotAvailable, "the first leader epoch is not known yet"));
-    return owner_.call(
-        [files = ClosedSegments::prepare_export(log(), segment), now_ms]() mutable {
-          return files.run(now_ms);
-        },
-        [this, done = std::move(done)](Result<ExportedSegment> exported) mutable {
-          if (!exported && exported.error().code == ErrorCode::kCorruptMessage) {
-            log().damage().add_doubt({log().segments().front().base, kBeyondAnyOffset, Offset(0)});
-            log().damage().set_lacks_first_snapshot(true);
-          }
-          done(std::move(exported));
-        });
+    return owner_.call([files = ClosedSegments::prepare_export(log(), segment),
+                        now_ms]() mutable { return files.run(now_ms); },
+                       [this, done = std::move(done)](Result<ExportedSegment> exported) mutable {
+                         if (!exported && exported.error().code == ErrorCode::kCorruptMessage) {
+                           log().damage().add_stale_producer_state(
+                               {log().segments().front().base, kBeyondAnyOffset, Offset(0)});
+                           log().damage().set_lacks_first_snapshot(true);
+                         }
+                         done(std::move(exported));
+                       });
   }
   owner_.run(
       [work] { work->run(kUploadCheckSliceBytes); },
@@ -123,7 +122,7 @@ void PartitionTier::check(const ClosedSegment& segment, const std::shared_ptr<Se
 
 void PartitionTier::advance_log_start(LeaderEpoch epoch, Offset to, LogOwner::Done done) {
   if (!ready() || !role_.leads_in(epoch)) return done(fail(ErrorCode::kNotLeaderOrFollower));
-  const auto moved = log().advance_log_start(to, role_.high_watermark());
+  const auto moved = log().advance_log_start(to, role_.high_watermark(), "retention in the remote store");
   if (!moved) return done(std::unexpected(moved.error()));
   if (*moved) role_.watches().note_change();
   checkpoint_.write_log_start([this, watch = lifetime_.watch(), to, done = std::move(done)]() mutable {
@@ -144,7 +143,7 @@ void PartitionTier::on_role_changed() {
   const LogOptions& options = owner_.options().log;
   const bool led_tiered = std::exchange(leads_tiered_, role_.leader() && options.tiered());
   if (led_tiered && role_.leader() && !options.tiered()) {  // OneLogStart
-    (void)log().advance_log_start(log().local_start(), log().log_end());
+    (void)log().advance_log_start(log().local_start(), log().log_end(), "tiering was turned off");
     role_.watches().note_change();
   }
   if (!options.may_be_remote()) return;
@@ -197,7 +196,7 @@ void PartitionTier::complete_history(const ports::EpochStarts& remote) {
   for (const OffsetAndEpoch& start : remote) earlier.assign(start.epoch, start.offset);
   earlier.truncate_from_end(history_start());
   log().prepend_epochs(std::move(earlier));
-  (void)log().advance_log_start(history_start(), log().log_end());
+  (void)log().advance_log_start(history_start(), log().log_end(), "the remote store has no earlier records");
   host_.logger.info(
       "tiered", fmt::format("{}: compared the leader epochs with tiered storage; the log starts at offset {}",
                             owner_.name(), log().log_start().value));
