@@ -80,7 +80,7 @@ class FileApplier {
     if (errors.empty())
       errors = validate_spec(cluster_, brokers_with_new_defaults(changes.missing, *present));
     if (!errors.empty()) return errors;
-    warn(weakened_durability(changes.missing, *present));
+    warn(weakened_durability(changes.missing, *present, std::ssize(cluster_.brokers())));
     if (options_.dry_run) return {};
     has_written_ = true;
     return write_spec(cluster_, changes.missing, passwords);

@@ -181,9 +181,14 @@ SpecWarnings doubtful_names(const ClusterSpec& wanted) {
   return all;
 }
 
-SpecWarnings weakened_durability(const ClusterSpec& missing, const ClusterSpec& present) {
+SpecWarnings weakened_durability(const ClusterSpec& missing, const ClusterSpec& present,
+                                 int64_t active_brokers) {
   SpecWarnings all;
-  for (const auto& [name, resource] : missing.resources)
+  for (const auto& [name, resource] : missing.resources) {
+    if (resource.replication_factor == 1 && active_brokers > 1)
+      all.emplace(
+          resource.line,
+          resource_text(name) + " gets replication factor 1: the loss of one disk then loses its records");
     for (const std::string_view key : kDurabilityKeys) {
       const ClusterSpec::Setting* setting = own_setting(resource, key);
       const auto before = setting ? former_value(resource_or_empty(present, name), key) : std::nullopt;
@@ -192,6 +197,7 @@ SpecWarnings weakened_durability(const ClusterSpec& missing, const ClusterSpec& 
         all.emplace(setting->line, fmt::format("{} of {} goes from {} to {}: {}", key, resource_text(name),
                                                *before, *setting->value, loss));
     }
+  }
   return all;
 }
 

@@ -11,8 +11,10 @@ using SpecWarnings = std::set<std::pair<size_t, std::string>>;  // each with its
 // Unknown keys, and rules and users that probably match no client.
 SpecWarnings doubtful_names(const ClusterSpec& wanted);
 
-// The changes after which the cluster may lose or delete records that it would have kept.
-SpecWarnings weakened_durability(const ClusterSpec& missing, const ClusterSpec& present);
+// The changes after which the cluster may lose or delete records that it would have kept. They include a new topic with one
+// replica among several brokers, as the export of a single node has it.
+SpecWarnings weakened_durability(const ClusterSpec& missing, const ClusterSpec& present,
+                                 int64_t active_brokers);
 
 // The cluster validates new partitions against its present configuration, but creates them after the file has changed it.
 std::vector<Error> check_new_partitions(const ClusterSpec& missing, const ClusterSpec& present,

@@ -173,6 +173,12 @@ def test_apply_checks_the_keys_of_a_broker_together_with_the_new_defaults(contex
     assert refusals_and_warnings(context.broker, text % 500) == {}
 
 
+def test_apply_warns_of_a_single_replica_among_several_brokers() -> None:
+    text = b"topics:\n  one: {replication-factor: 1}\n  three:"
+    done = run([MOLDAU, "run", "--nodes", "3", "--", MOLDAU, "apply", "-"], input=text, check=True)
+    assert re.findall(r"topic (\w+) gets replication factor 1", done.stderr) == ["one"]
+
+
 def test_run_applies_the_export_of_three_nodes(tmp_path) -> None:
     file = tmp_path / "cluster.yaml"
     file.write_text("topics: {orders: {partitions: 3, replication-factor: 3, config: {min.insync.replicas: 2}}}")
