@@ -1,10 +1,6 @@
 """Runs Moldau's commands and kcat against a node or a cluster."""
-import contextlib
 import json
-import os
-import pty
 import shlex
-import subprocess
 
 from .broker import MOLDAU
 from .processes import run
@@ -32,20 +28,9 @@ def moldau_json(at, line, code=0, input=None):
 
 def at_terminal(at, line: str, code: int = 0, input: str = "") -> str:
     """What the command prints if its standard output is a terminal."""
-    screen, terminal = pty.openpty()
-    with subprocess.Popen([MOLDAU, *shlex.split(line), "-b", at.bootstrap], stdin=subprocess.PIPE, stdout=terminal,
-                          stderr=subprocess.PIPE, text=True) as process:
-        os.close(terminal)
-        process.stdin.write(input)
-        process.stdin.close()
-        shown = b""
-        with contextlib.suppress(OSError):  # EIO marks the end of a terminal's output
-            while part := os.read(screen, 65536):
-                shown += part
-        os.close(screen)
-        errors = process.stderr.read()
-    assert process.returncode == code, (line, shown, errors)
-    return shown.decode().replace("\r\n", "\n")
+    done = run([MOLDAU, *shlex.split(line), "-b", at.bootstrap], input=input.encode(), terminal=True)
+    assert done.returncode == code, done
+    return done.stdout
 
 
 def reasons(verdict):

@@ -40,10 +40,11 @@ def environment(**more):
     return {**os.environ, "PATH": f"{pathlib.Path(MOLDAU).parent}:{os.environ['PATH']}", **{k: str(v) for k, v in more.items()}}
 
 
-def follow(page, host, folder):
-    """Runs the page's commands. `host`: the words that run a command on a host of the test."""
+def follow(page, host, folder, terminal=True):
+    """Runs the page's commands. `host`: the words that run a command on a host of the test.
+    `terminal`: the page shows what a terminal gets, and not a pipe."""
     steps = commands(page)
     assert steps
     for command, shown in steps:
-        done = run([*host, "sh", "-c", command], cwd=folder, env=environment(), check=True)
+        done = run([*host, "sh", "-c", command], cwd=folder, env=environment(), check=True, terminal=terminal)
         assert_shown(shown, done.stderr + done.stdout if shown and shown[0].startswith("moldau ") else done.stdout)

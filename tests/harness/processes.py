@@ -1,13 +1,17 @@
 """Child processes: every one is ended by its own id, at the latest when this program ends."""
 import atexit
+import contextlib
 import ctypes
 import os
 import pathlib
+import pty
 import resource
 import signal
 import subprocess
 import threading
 import time
+import tty
+from concurrent.futures import ThreadPoolExecutor
 
 import no_cloud
 
@@ -127,12 +131,34 @@ def end_all():
             print(f"process {process.pid} does not end: {process.command}", flush=True)
 
 
-def run(command, within=120, input=None, cwd=None, env=None, check=False):
-    """Runs to the end; its output is text. With `check`, a non-zero exit is an AssertionError with the output."""
+def _run_at_terminal(command: list[str], **options) -> subprocess.CompletedProcess[bytes]:
+    screen, terminal = pty.openpty()
+    tty.setraw(terminal)  # or each line break would become two characters
+
+    def read() -> bytes:
+        shown = b""
+        with contextlib.suppress(OSError):  # EIO marks the end of a terminal's output
+            while part := os.read(screen, 65536):
+                shown += part
+        os.close(screen)
+        return shown
+    with ThreadPoolExecutor(1) as pool:
+        output = pool.submit(read)
+        try:
+            done = subprocess.run(command, stdout=terminal, stderr=subprocess.PIPE, **options)
+        finally:
+            os.close(terminal)
+        done.stdout = output.result()
+    return done
+
+
+def run(command, within=120, input=None, cwd=None, env=None, check=False, terminal=False):
+    """Runs to the end; its output is text. With `check`, a non-zero exit is an AssertionError with the output.
+    With `terminal`, its standard output is one."""
     command = [str(c) for c in command]
     try:
-        done = subprocess.run(command, input=input, capture_output=True, timeout=within, cwd=cwd, env=_isolated(env),
-                              preexec_fn=_die_with_parent)
+        options = {"input": input, "timeout": within, "cwd": cwd, "env": _isolated(env), "preexec_fn": _die_with_parent}
+        done = _run_at_terminal(command, **options) if terminal else subprocess.run(command, capture_output=True, **options)
     except subprocess.TimeoutExpired as e:
         raise NotInTime(f"{' '.join(command)[:200]} did not end within {within} s: {(e.stdout or b'')[-500:]}") from e
     done.stdout, done.stderr = (s.decode(errors="replace") for s in (done.stdout, done.stderr))

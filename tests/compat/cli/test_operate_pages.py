@@ -40,7 +40,7 @@ def test_groups(context: Context, current_context: None) -> None:
     for group, partitions, offset in (("audit", "0,1", "1000"), ("billing", "0", "990"), ("billing", "1", "750")):
         moldau("group", "reset-offsets", group, "--topic", f"orders:{partitions}", "--to-offset", offset, "--execute")
 
-    manual.follow("docs/operate/groups.md", [], context.folder)
+    manual.follow("docs/operate/groups.md", [], context.folder, terminal=False)
 
     assert len(moldau("consume", "orders", "--group", "billing", "--exit").splitlines()) == 800
     assert [group["group"] for group in json.loads(moldau("group", "list", "--format", "json"))] == ["billing"]
