@@ -49,8 +49,10 @@ class FileApplier {
   // Another client, such as a second `moldau apply`, has changed a topic since this one has read it.
   static bool is_lost_race(const Error& error) {
     using enum ErrorCode;
-    return error.code == kTopicAlreadyExists || error.code == kInvalidPartitions ||
-           error.code == kUnknownTopicOrPartition || error.code == kLeaderNotAvailable;
+    if (error.code == kInvalidPartitions)
+      return error.message.contains("already has") || error.message.contains("currently has");
+    return error.code == kTopicAlreadyExists || error.code == kUnknownTopicOrPartition ||
+           error.code == kLeaderNotAvailable;
   }
 
   std::vector<Error> apply_despite_races(const ClusterSpec& wanted) {
@@ -73,7 +75,7 @@ class FileApplier {
     changes = compare_specs(wanted, *present, options_.update_passwords);
     if (!has_written_) changes_ = changes;
     std::vector<Error> errors = changes.errors;
-    const Passwords passwords = read_passwords(changes.missing, errors);
+    read_passwords(changes.missing, errors);
     std::ranges::move(validate_spec(cluster_, changes.missing), std::back_inserter(errors));
     std::ranges::move(check_new_partitions(changes.missing, *present, std::ssize(cluster_.brokers())),
                       std::back_inserter(errors));
@@ -83,7 +85,7 @@ class FileApplier {
     warn(weakened_durability(changes.missing, *present, std::ssize(cluster_.brokers())));
     if (options_.dry_run) return {};
     has_written_ = true;
-    return write_spec(cluster_, changes.missing, passwords);
+    return write_spec(cluster_, changes.missing, passwords_);
   }
 
   Status report(const std::vector<Error>& errors, ErrorCode code = ErrorCode::kInvalidConfig) {
@@ -118,9 +120,10 @@ class FileApplier {
     return value;
   }
 
-  Passwords read_passwords(const ClusterSpec& missing, std::vector<Error>& errors) {
-    Passwords passwords;
+  void read_passwords(const ClusterSpec& missing, std::vector<Error>& errors) {
     for (const auto& [name, user] : missing.users) {
+      if (passwords_.contains(name))
+        continue;  // its file may be a pipe, which an earlier attempt has emptied
       auto password = password_of(user);
       if (!password) {
         errors.push_back(
@@ -129,9 +132,8 @@ class FileApplier {
       }
       for (const std::string& warning : password_warnings(*password))
         warn(user.line, fmt::format("user {}: {}", name, warning));
-      passwords[name] = *std::move(password);
+      passwords_[name] = *std::move(password);
     }
-    return passwords;
   }
 
   // Lets the next command find the changes. They are committed, so it gives up silently.
@@ -189,6 +191,7 @@ class FileApplier {
   const ApplyOptions& options_;
   SpecChanges changes_;  // as they were before the first write
   bool has_written_ = false;
+  Passwords passwords_;
   SpecWarnings warned_;
 };
 
