@@ -27,6 +27,7 @@ Status send_elections(Session& session, const protocol::ElectLeadersRequest& req
 
 std::vector<std::string> elected_names(const Table& elected) {
   std::vector<std::string> names;
+  names.reserve(elected.rows.size());
   for (const std::vector<Cell>& row : elected.rows) names.push_back(row[0].text + "-" + row[1].text);
   return names;
 }

@@ -177,6 +177,15 @@ Cell voters_cell(const health::QuorumView& quorum) {
   return share_cell(quorum.caught_up_voter_count(), quorum.voter_count(), "voters caught up");
 }
 
+Result<health::ClusterState> survey_with_storage(Session& session) {
+  Result<health::ClusterState> state = survey_cluster(session.cluster);
+  if (!state)
+    return std::unexpected(
+        with_needed_acl(state.error(), needed_operations(session.command, state.error().code)));
+  add_storage_reports(session.cluster, *state);
+  return state;
+}
+
 using HealthJudge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
 using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
@@ -185,11 +194,7 @@ Status run_check(Session& session, const WaitOptions& options, const HealthJudge
   Wire& wire = session.cluster.wire();
   const Instant until = wire.now() + from_seconds(options.max_wait_s);
   for (std::string reported;; wire.pause(kCheckInterval)) {
-    Result<health::ClusterState> state = survey_cluster(session.cluster);
-    if (state)
-      add_storage_reports(session.cluster, *state);
-    else
-      state.error() = with_needed_acl(state.error(), needed_operations(session.command, state.error().code));
+    const Result<health::ClusterState> state = survey_with_storage(session);
     TRY_ASSIGN(const health::Verdict verdict,
                state ? judge(*state) : health::verdict_without_state(state.error()));
     const bool good = verdict.reasons.empty();

@@ -24,7 +24,8 @@ def test_config_check_compares_the_certificate_with_the_advertised_host(context,
 def issue_with_the_subject_of(authority: Authority) -> Identity:
     made = authority.issue("twin", subject="/CN=Test CA")
     (authority.folder / "extensions").write_text("subjectAltName=IP:127.0.0.1\nauthorityKeyIdentifier=none\nsubjectKeyIdentifier=none\n")
-    openssl(authority.folder, "x509", "-req", "-in", "request", "-CA", "ca.pem", "-CAkey", "ca.key", "-extfile", "extensions", "-out", made.certificate)
+    openssl(authority.folder, "x509", "-req", "-in", "request", "-CA", "ca.pem", "-CAkey", "ca.key",
+            "-extfile", "extensions", "-out", made.certificate)
     made.pem.write_text(made.key.read_text() + made.certificate.read_text())
     return made
 

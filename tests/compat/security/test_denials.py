@@ -33,8 +33,8 @@ def test_granting_what_each_denial_names_lets_the_command_succeed(context, tmp_p
         words = [MOLDAU, *command.split(), "-b", f"127.0.0.1:{node.users_port}", "--command-config", properties]
         granted: set[tuple[str, str]] = set()
         while (done := run(words, input=FILE if command == "apply -" else b"text")).returncode != 0:
-            named = {(operation, resource) for operations, resource in re.findall(r"needs ([A-Za-z ]+?) on (?:the|all) (cluster|topic|group)", done.stdout + done.stderr)
-                     for operation in operations.split(" and ")}
+            needs = re.findall(r"needs ([A-Za-z ]+?) on (?:the|all) (cluster|topic|group)", done.stdout + done.stderr)
+            named = {(operation, resource) for operations, resource in needs for operation in operations.split(" and ")}
             assert named - granted, (command, done.stderr)
             create_acls([node.port], [acl(user, operation, *RESOURCES[resource]) for operation, resource in named - granted])
             granted |= named
