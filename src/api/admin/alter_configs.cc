@@ -35,6 +35,13 @@ struct Kind<protocol::IncrementalAlterConfigsRequest> {
     return entry.config_operation == static_cast<int8_t>(Operation::kDelete);
   }
   template <class Resource>
+  static bool cleans_up(const Resource& resource, bool /*is_registered*/) {
+    return !resource.configs.empty() && std::ranges::all_of(resource.configs, [](const auto& entry) {
+      return may_be_null(entry) && (entry.name.ends_with(".replication.throttled.rate") ||
+                                    entry.name == "replica.alter.log.dirs.io.max.bytes.per.second");
+    });
+  }
+  template <class Resource>
   static Result<DynamicValues> broker_values(const Resource& resource, const ConfigValues* now) {
     DynamicValues values;
     if (now) now->for_each([&](const std::string& k, const std::string& v) { values[k] = v; });
@@ -69,6 +76,10 @@ struct Kind<protocol::AlterConfigsRequest> {
   template <class Entry>
   static bool may_be_null(const Entry&) {
     return false;
+  }
+  template <class Resource>
+  static bool cleans_up(const Resource& resource, bool is_registered) {
+    return resource.configs.empty() && !is_registered;
   }
   template <class Resource>
   static Result<DynamicValues> broker_values(const Resource& resource, const ConfigValues*) {
@@ -192,6 +203,11 @@ class Preparation {
     if (!name.empty()) {
       const auto id = config::trim(name) == name ? config::parse_integer(name) : std::nullopt;
       if (!id) return invalid_request(fmt::format("Node id must be an integer, but it is: {}", name));
+      // Unlike in Kafka, any broker deletes another's throttles, or all keys of an id that is no longer registered.
+      // Neither needs validation, and that broker may never return to do it.
+      if (*id != self && image_.configs(ConfigType::kBroker, name) &&
+          Kind<Request>::cleans_up(resource, image_.broker(BrokerId(static_cast<int32_t>(*id))) != nullptr))
+        return {};
       if (*id != self)
         return invalid_request(fmt::format("Unexpected broker id, expected {}, but received {}", self, name));
     }
