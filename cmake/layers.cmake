@@ -38,7 +38,7 @@ set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver ne
 set(WARM_FOLDERS admin config controller coordinator mirror object_store raft tiered share/letters security/audit security/sasl security/tls
     api/admin api/audit api/cluster api/groups api/security api/share_state api/transactions
     log/load log/manifest log/node_state log/removed log/repair log/retention log/tier
-    metadata/backup metadata/balance metadata/conflicts metadata/lifecycle metadata/replay metadata/security
+    metadata/backup metadata/conflicts metadata/lifecycle metadata/replay metadata/security
     replication/logs replication/metrics replication/repair replication/scrub replication/start replication/synced)
 # Beginnings of paths, in folders that are otherwise hot. The requests of the data path have generated codecs of their own.
 set(WARM_FILES protocol/tables_ protocol/error_responses protocol/direct_coordinator protocol/direct_metadata protocol/json

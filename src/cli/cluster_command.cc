@@ -158,6 +158,10 @@ Status api_versions(Session& session, int32_t only) {
 
 }  // namespace
 
+Status list_brokers(Session& session) {
+  return brokers(session);
+}
+
 void add_cluster_actions(CommandLine& line) {
   line.add("describe", "show the cluster id, controller, brokers, features, partition counts and free space",
            describe);

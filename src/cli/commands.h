@@ -14,4 +14,6 @@ void add_reassign_actions(CommandLine& line);
 void add_controller_actions(CommandLine& line);
 void add_feature_actions(CommandLine& line);
 
+Status list_brokers(Session& session);  // `cluster brokers` and `broker list`
+
 }  // namespace moldau::cli

@@ -12,6 +12,7 @@
 #include "cli/reassign_load.h"
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
+#include "client/admin/assignments.h"
 #include "client/admin/reassign_plan.h"
 #include "client/admin/reassignments.h"
 #include "client/admin/throttles.h"
@@ -50,48 +51,25 @@ struct PlanOptions {
   int64_t throttle = 0;  // bytes per second; 0: none
 };
 
-// With --by, `samples` gets the measured load.
-Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options,
-                                    std::optional<LoadSamples>& samples) {
-  if (!options.file.empty()) return read_plan(session, options.file);
-  if (options.from.empty() && options.to.empty() && options.replication_factor == 0 && !options.balance)
-    return fail(
-        ErrorCode::kInvalidRequest,
-        "no moves were given: use --from, --to, --replication-factor, --balance, or --file with a plan");
-  if (!options.load.measures.empty()) {  // first, because the replicas may change meanwhile
-    TRY(session.cluster.learn_brokers());
-    samples = measure_load(session, options.load);
-  }
-  TRY_ASSIGN(auto topics, all_topics(session.cluster));  // also for what the brokers carry
-  TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
-  apply_targets(running, topics);
-  for (const std::string& name : options.topics)
-    if (std::ranges::find(topics, name, &TopicInfo::name) == topics.end())
-      return std::unexpected(no_topic({.name = name, .error = ErrorCode::kUnknownTopicOrPartition}));
-  std::vector<Broker> brokers;
-  for (const auto& [id, broker] : session.cluster.brokers()) brokers.push_back(broker);
+MoveWish wish_of(const PlanOptions& options) {
   MoveWish wish{
       options.topics, {options.from.begin(), options.from.end()}, {options.to.begin(), options.to.end()}, {}};
   if (options.replication_factor > 0) wish.replication_factor = options.replication_factor;
-  if (!options.balance) return plan_moves(topics, brokers, wish);
-  TRY_ASSIGN(BalancedPlan balanced,
-             samples ? plan_load_moves(topics, brokers, wish, *samples, options.load.wish())
-                     : plan_balanced_moves(topics, brokers, wish));
-  if (samples)
-    warn_if_uneven(session, cost_of(topics, balanced.moves, *samples), wish, options.load.wish().goal);
-  if (balanced.pinned > 0)
-    session.warn(
-        fmt::format("partitions left as they are because a replica is a placeholder, or on a fenced or "
-                    "excluded broker: {}",
-                    balanced.pinned));
-  return std::move(balanced.moves);
+  if (options.balance) wish.goal = options.load.goal();
+  wish.max_disk_percent = options.load.max_disk_percent;
+  return wish;
 }
 
-// A new plan takes these moves as done. An empty `topics` selects all.
-Result<std::vector<Move>> running_moves(Session& session, const std::vector<std::string>& topics) {
-  TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
+struct PlannedMoves {
   std::vector<Move> moves;
-  for (const Reassignment& r : running) {
+  Assignments view;                    // that they were planned from
+  std::optional<LoadSamples> samples;  // with --balance
+};
+
+// The partitions of `view.running` that are of these topics, or of any if there are none. A new plan takes their moves as done.
+std::vector<Move> running_moves(const Assignments& view, const std::vector<std::string>& topics) {
+  std::vector<Move> moves;
+  for (const Reassignment& r : view.running) {
     if (!topics.empty() && std::ranges::find(topics, r.topic) == topics.end()) continue;
     moves.push_back({r.topic, r.partition, r.replicas});
     for (const int32_t id : r.removing) std::erase(moves.back().replicas, id);
@@ -99,54 +77,84 @@ Result<std::vector<Move>> running_moves(Session& session, const std::vector<std:
   return moves;
 }
 
+Result<PlannedMoves> make_plan(Session& session, const PlanOptions& options) {
+  PlannedMoves planned;
+  if (!options.file.empty()) {
+    TRY_ASSIGN(planned.moves, read_plan(session, options.file));
+    return planned;
+  }
+  if (options.from.empty() && options.to.empty() && options.replication_factor == 0 && !options.balance)
+    return fail(
+        ErrorCode::kInvalidRequest,
+        "no moves were given: use --from, --to, --replication-factor, --balance, or --file with a plan");
+  if (options.balance) {  // first, because the replicas may change meanwhile
+    TRY(session.cluster.learn_brokers());
+    planned.samples = measure_load(session, options.load);
+  }
+  TRY_ASSIGN(planned.view, current_assignments(session.cluster));
+  const std::vector<TopicInfo> topics = planned.view.targets();
+  for (const std::string& name : options.topics)
+    if (std::ranges::find(topics, name, &TopicInfo::name) == topics.end())
+      return std::unexpected(no_topic({.name = name, .error = ErrorCode::kUnknownTopicOrPartition}));
+  const MoveWish wish = wish_of(options);
+  TRY_ASSIGN(MovePlan plan,
+             plan_moves(topics, planned.view.brokers, wish, planned.samples ? &*planned.samples : nullptr));
+  if (!options.load.measures.empty())
+    warn_if_uneven(session, cost_of(topics, plan.moves, *planned.samples), wish);
+  if (plan.pinned > 0)
+    session.warn(
+        fmt::format("partitions left as they are because a replica is a placeholder, or on a fenced or "
+                    "excluded broker: {}",
+                    plan.pinned));
+  planned.moves = std::move(plan.moves);
+  return planned;
+}
+
 Status plan(Session& session, const PlanOptions& options) {
-  std::optional<LoadSamples> samples;
-  TRY_ASSIGN(const auto moves, make_plan(session, options, samples));
+  TRY_ASSIGN(PlannedMoves planned, make_plan(session, options));
+  const std::vector<Move>& moves = planned.moves;
   if (session.format == Format::kJson) {  // as `start --file` and kafka-reassign-partitions take it
     session.out << moves_json(moves) << '\n';
     return {};
   }
-  TRY_ASSIGN(auto topics, all_topics(session.cluster));
+  if (!options.file.empty()) {
+    TRY_ASSIGN(planned.view, read_assignments(session.cluster));
+  }
   Table table{"moves", {"topic", "partition", "replicas", "target"}, {}};
   for (const Move& move : moves) {
-    const PartitionInfo* now = find_partition(topics, move.topic, move.partition);
+    const PartitionInfo* now = find_partition(planned.view.topics, move.topic, move.partition);
     table.rows.push_back({move.topic, move.partition, now ? Cell(now->replicas) : Cell(), move.replicas});
   }
-  if (moves.empty()) {
-    TRY_ASSIGN(const auto running, running_moves(session, options.topics));
-    session.out << (running.empty()
-                        ? "nothing has to move\n"
-                        : "no further moves are needed; `moldau reassign list` shows those that still run\n");
-  } else {
+  if (!moves.empty())
     print(session.out, session.format, table);
-  }
-  if (!samples && !moves.empty()) samples = measure_load(session, options.load);
-  if (!samples) return {};
-  if (const auto running = running_reassignments(session.cluster)) apply_targets(*running, topics);
-  print_cost(session, cost_of(topics, moves, *samples), options.load.wish().goal);
+  else if (running_moves(planned.view, options.topics).empty())
+    session.out << "nothing has to move\n";
+  else
+    session.out << "no further moves are needed; `moldau reassign list` shows those that still run\n";
+  if (!planned.samples && !moves.empty()) planned.samples = measure_load(session, options.load);
+  if (planned.samples)
+    print_cost(session, cost_of(planned.view.targets(), moves, *planned.samples), options.load.goal());
   return {};
 }
 
-struct Outcome {
-  std::vector<std::string> columns;
-  std::function<std::vector<Cell>(size_t wish)> row;
-};
-
-// Those that the cluster took are printed, of the others each has its line on standard error.
-Status alter(Session& session, const std::vector<ReassignmentWish>& wishes, bool allow_factor,
-             const Outcome& shown, std::vector<std::vector<Cell>> more_rows = {}) {
-  Table table{"reassignments", shown.columns, std::move(more_rows)};
-  if (!wishes.empty()) {
-    TRY_ASSIGN(const auto answers, alter_reassignments(session.cluster, wishes, allow_factor));
-    for (size_t i = 0; i < answers.size(); ++i) {
-      if (answers[i].error == ErrorCode::kNone)
-        table.rows.push_back(shown.row(i));
-      else
-        session.failed({answers[i].error, answers[i].message});
-    }
+// Returns the positions of the wishes that the cluster took. Each other one gets a line on standard error, unless
+// `is_overtaken` says of its error that a change in the cluster has made the wish needless.
+Result<std::vector<size_t>> alter(Session& session, std::span<const ReassignmentWish> wishes,
+                                  bool allow_factor, const std::function<bool(ErrorCode)>& is_overtaken) {
+  auto answers = alter_reassignments(session.cluster, wishes, allow_factor);
+  for (Retry retry(session.cluster);
+       !answers && answers.error().code == ErrorCode::kNotController && retry.again(answers.error());)
+    answers = alter_reassignments(session.cluster, wishes, allow_factor);
+  if (!answers) return std::unexpected(answers.error());
+  std::vector<size_t> taken;
+  for (size_t i = 0; i < wishes.size(); ++i) {
+    const ReassignmentAnswer& answer = (*answers)[i];
+    if (answer.error == ErrorCode::kNone)
+      taken.push_back(i);
+    else if (!is_overtaken(answer.error))
+      session.failed({answer.error, answer.message});
   }
-  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
-  return {};
+  return taken;
 }
 
 Status move_between_log_dirs(Session& session, std::map<ReplicaId, std::string> paths) {
@@ -199,98 +207,160 @@ Status await_log_dir_moves(Session& session, std::map<ReplicaId, std::string> ta
     const std::vector<Error> errors = unfinished_moves(targets, locations);
     if (!errors.empty() && !std::exchange(suspected, true)) continue;
     for (const Error& error : errors) session.failed(error);
-    return set_log_dir_throttle(session.cluster, nullptr, std::nullopt);
+    return remove_log_dir_throttle(session.cluster);
   }
 }
 
-// Waits until no reassignment runs, then removes the replication throttles.
-Status await_reassignments(Session& session) {
-  for (std::string reported;; session.cluster.wire().pause(std::chrono::milliseconds(500))) {
-    auto running = running_reassignments(session.cluster);
-    for (Retry retry(session.cluster); !running && retry.again(running.error());)
-      running = running_reassignments(session.cluster);
-    if (!running) return std::unexpected(running.error());
-    if (running->empty()) {
-      TRY_ASSIGN(const bool removed, remove_throttles(session.cluster));
-      if (removed) return {};
-      continue;
-    }
-    std::string line = transfer_summary(session.cluster, *running);
+using MoveTargets =
+    std::map<std::pair<std::string, int32_t>, std::vector<int32_t>>;  // by topic and partition
+
+// Waits until no reassignment runs, then removes the replication throttles. Until then, `own` stay throttled to `rate`.
+Status await_reassignments(Session& session, const MoveTargets& own = {}, int64_t rate = 0) {
+  Cluster& cluster = session.cluster;
+  std::string reported;
+  const auto look = [&]() -> Result<bool> {
+    TRY_ASSIGN(auto running, running_reassignments(cluster));
+    if (running.empty()) return remove_throttles(cluster);
+    std::string line = transfer_summary(cluster, running);
     if (line != reported) session.warn(line);
     reported = std::move(line);
+    std::erase_if(running, [&](const Reassignment& r) { return !own.contains({r.topic, r.partition}); });
+    if (!running.empty()) TRY(keep_throttles(cluster, running, rate));
+    return false;
+  };
+  for (;; cluster.wire().pause(std::chrono::milliseconds(500))) {
+    Result<bool> ended = look();
+    for (Retry retry(cluster); !ended && retry.again(passing(ended.error()));) ended = look();
+    if (!ended) return std::unexpected(ended.error());
+    if (*ended) return {};
   }
 }
 
 Status wait_for_moves(Session& session) {
   TRY(await_reassignments(session));
   TRY(await_log_dir_moves(session));
-  print(session.out, session.format, Description{{{"running_reassignments", 0}, {"throttled", false}}, {}});
+  session.conclude("No reassignment is running, and no throttle is set.",
+                   Description{{{"running_reassignments", 0}, {"throttled", false}}, {}});
   return {};
 }
 
-using MoveTargets = std::map<std::string, std::map<int32_t, std::vector<int32_t>>>;  // by topic and partition
+class ReassignmentStart {
+ public:
+  ReassignmentStart(Session& session, const PlanOptions& options)
+      : session_(session), cluster_(session.cluster), options_(options) {}
 
-// A cancelled reassignment leaves the list of running ones just as a completed one does.
-void check_targets_reached(Session& session, const MoveTargets& targets) {
-  if (targets.empty()) return;
-  const auto missed = [&](const TopicInfo& topic) {
-    std::vector<int32_t> indexes;
-    const auto wanted = targets.find(topic.name);
-    if (wanted == targets.end()) return indexes;
-    for (const auto& [index, replicas] : wanted->second)
-      if (const PartitionInfo* now = topic.partition(index);
-          now && !std::ranges::is_permutation(now->replicas, replicas))
-        indexes.push_back(index);
-    return indexes;
-  };
-  std::vector<std::string> names;
-  names.reserve(targets.size());
-  for (const auto& [name, partitions] : targets) names.push_back(name);
-  for (const TopicInfo& topic :
-       wait_until_shown(session.cluster, names, [&](const TopicInfo& seen) { return missed(seen).empty(); }))
-    for (const int32_t index : missed(topic))
-      session.failed(
+  Status run() {
+    TRY_ASSIGN(planned_, make_plan(session_, options_));
+    const std::vector<Move> running = running_moves(planned_.view, options_.topics);
+    if (options_.throttle != 0 && planned_.moves.empty())  // the moves of an earlier run get this run's rate
+      for (const Move& move : running) targets_[{move.topic, move.partition}] = move.replicas;
+    if (options_.throttle != 0 && (!planned_.moves.empty() || !targets_.empty()))
+      return run_throttled(planned_.moves);
+    TRY(send(planned_.moves));
+    TRY(move_between_log_dirs(session_, std::move(log_dirs_)));
+    if (!targets_.empty())
+      session_.conclude(fmt::format(
+          "Started to reassign {}; `moldau reassign wait` returns when that is done.", partitions()));
+    else if (planned_.moves.empty())
+      session_.conclude(
+          running.empty()
+              ? "Nothing has to move."
+              : "No further moves are needed; `moldau reassign wait` waits for those that still run.");
+    return {};
+  }
+
+ private:
+  std::string partitions() const { return count_phrase(std::ssize(targets_), "partition"); }
+
+  // Unless the user asks for a factor, the controller refuses a move that was planned before another one changed it.
+  Status send(const std::vector<Move>& moves) {
+    const bool is_given = !options_.file.empty();
+    const auto is_deleted = [&](ErrorCode error) {
+      return !is_given && error == ErrorCode::kUnknownTopicOrPartition;
+    };
+    TRY_ASSIGN(const auto taken,
+               alter(session_, wishes_of(moves), is_given || options_.replication_factor > 0, is_deleted));
+    Table table{"reassignments", {"topic", "partition", "target"}, {}};
+    for (const size_t i : taken) {
+      targets_[{moves[i].topic, moves[i].partition}] = moves[i].replicas;
+      log_dirs_.merge(log_dirs_of(moves[i]));
+      table.rows.push_back({moves[i].topic, moves[i].partition, moves[i].replicas});
+    }
+    if (session_.format == Format::kJson || (!table.rows.empty() && !session_.is_read_by_person()))
+      print(session_.out, session_.format, table);
+    return {};
+  }
+
+  Status run_throttled(const std::vector<Move>& moves) {
+    const Status done = move_and_wait(moves);
+    if (!done) {
+      const Result<bool> removed = remove_throttles(cluster_);
+      if (!removed || !log_dir_brokers_.empty())
+        session_.warn("the throttle may still be set; `moldau reassign wait` removes it");
+      else if (!*removed)
+        session_.warn(kThrottleRemains);
+      return done;
+    }
+    if (session_.exit_code != kDone) return {};
+    const std::string_view next =
+        options_.balance ? "; `moldau elect preferred --all` now evens out the leaders" : "";
+    if (!session_.is_read_by_person())
+      session_.warn(fmt::format("reassigned {} and removed the throttle", partitions()));
+    session_.conclude(fmt::format("Reassigned {} and removed the throttle{}.", partitions(), next));
+    return {};
+  }
+
+  Status move_and_wait(const std::vector<Move>& moves) {
+    TRY(set_throttles(cluster_, wishes_of(moves), options_.throttle));
+    TRY(send(moves));
+    for (const auto& [replica, path] : log_dirs_) log_dir_brokers_.insert(std::get<2>(replica));
+    if (!log_dir_brokers_.empty()) TRY(set_log_dir_throttle(cluster_, log_dir_brokers_, options_.throttle));
+    TRY(move_between_log_dirs(session_, log_dirs_));
+    if (session_.exit_code != kDone) log_dirs_.clear();  // a refused move is reported only once
+    session_.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
+    TRY(await_reassignments(session_, targets_, options_.throttle));
+    check_targets_reached();
+    return log_dir_brokers_.empty() ? Status() : await_log_dir_moves(session_, std::move(log_dirs_));
+  }
+
+  // A cancelled reassignment leaves the list of running ones just as a completed one does. One that was replaced, as by the
+  // same command at the same time, is a failure only if the partition is not where the options want it.
+  void check_targets_reached() {
+    const auto view = read_assignments(cluster_);
+    if (!view) return;
+    MoveWish wish = wish_of(options_);
+    wish.goal = {};
+    MoveTargets misplaced;
+    const auto rest = plan_moves(view->targets(), view->brokers, wish);
+    for (const Move& move : rest ? std::span(rest->moves) : std::span<const Move>())
+      misplaced[{move.topic, move.partition}];
+    for (const auto& [name, replicas] : targets_) {
+      const PartitionInfo* now = find_partition(view->topics, name.first, name.second);
+      if (!now || std::ranges::is_permutation(now->replicas, replicas)) continue;
+      if (options_.file.empty() && rest && !misplaced.contains(name) && !is_unmoved(name.first, *now))
+        continue;
+      session_.failed(
           {ErrorCode::kNoReassignmentInProgress,
            fmt::format("{}-{} is not on its target brokers: the reassignment was cancelled or replaced",
-                       topic.name, index)});
-}
+                       name.first, name.second)});
+    }
+  }
 
-Status start(Session& session, const PlanOptions& options) {
-  std::optional<LoadSamples> samples;
-  TRY_ASSIGN(const auto moves, make_plan(session, options, samples));
-  std::vector<ReassignmentWish> wishes;
-  for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
-  std::map<ReplicaId, std::string> log_dirs;  // of the partitions whose reassignment is accepted
-  MoveTargets targets;
-  if (options.throttle != 0 && moves.empty()) {  // the moves of an earlier run get this run's rate
-    TRY_ASSIGN(const auto running, running_moves(session, options.topics));
-    for (const Move& move : running) targets[move.topic][move.partition] = move.replicas;
+  bool is_unmoved(const std::string& topic, const PartitionInfo& now) const {
+    const PartitionInfo* before = find_partition(planned_.view.topics, topic, now.index);
+    return options_.balance && before && std::ranges::all_of(now.replicas, [&](int32_t id) {
+             return std::ranges::count(before->replicas, id) > 0;
+           });
   }
-  const Outcome shown{{"topic", "partition", "target"}, [&](size_t i) {
-                        targets[moves[i].topic][moves[i].partition] = moves[i].replicas;
-                        log_dirs.merge(log_dirs_of(moves[i]));
-                        return std::vector<Cell>{moves[i].topic, moves[i].partition, moves[i].replicas};
-                      }};
-  if (options.throttle == 0 || (wishes.empty() && targets.empty())) {
-    TRY(alter(session, wishes, true, shown));
-    return move_between_log_dirs(session, std::move(log_dirs));
-  }
-  Status done = set_throttles(session.cluster, wishes, options.throttle);
-  if (done) done = alter(session, wishes, true, shown);
-  std::set<int32_t> brokers;
-  for (const auto& [replica, path] : log_dirs) brokers.insert(std::get<2>(replica));
-  if (done && !brokers.empty()) done = set_log_dir_throttle(session.cluster, &brokers, options.throttle);
-  if (done) done = move_between_log_dirs(session, log_dirs);
-  if (session.exit_code != kDone) log_dirs.clear();  // a refused move is reported only once
-  if (done) {
-    session.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
-    done = await_reassignments(session);
-  }
-  if (done) check_targets_reached(session, targets);
-  if (done && !brokers.empty()) done = await_log_dir_moves(session, std::move(log_dirs));
-  if (!done) session.warn("the throttle may still be set; `moldau reassign wait` removes it");
-  return done;
-}
+
+  Session& session_;
+  Cluster& cluster_;
+  const PlanOptions& options_;
+  PlannedMoves planned_;
+  MoveTargets targets_;
+  std::map<ReplicaId, std::string> log_dirs_;  // of the partitions whose reassignment is accepted
+  std::set<int32_t> log_dir_brokers_;
+};
 
 // ---- list, cancel
 
@@ -326,6 +396,24 @@ Result<PartitionNames> cancel_log_dir_moves(Session& session,
   return partitions;
 }
 
+// `log_dir_moves` were cancelled before. A reassignment that the command has found itself may have ended since.
+Status send_cancellations(Session& session, std::span<const ReassignmentWish> wishes, bool are_given,
+                          const PartitionNames& log_dir_moves) {
+  TRY_ASSIGN(const auto taken, alter(session, wishes, true, [are_given](ErrorCode error) {
+               return !are_given && (error == ErrorCode::kNoReassignmentInProgress ||
+                                     error == ErrorCode::kUnknownTopicOrPartition);
+             }));
+  Table table{"reassignments", {"topic", "partition"}, {}};
+  for (const auto& [topic, partition] : log_dir_moves) table.rows.push_back({topic, partition});
+  for (const size_t i : taken) table.rows.push_back({wishes[i].topic, wishes[i].partition});
+  session.conclude(
+      fmt::format("Cancelled the reassignment of {}.", count_phrase(std::ssize(table.rows), "partition")),
+      table);
+  if (table.rows.empty() && session.exit_code == kDone)
+    session.conclude("There was no reassignment to cancel.");
+  return {};
+}
+
 Status cancel(Session& session, const CancelOptions& options) {
   if (options.topics.empty() && options.file.empty() && !options.all)
     return fail(ErrorCode::kInvalidRequest,
@@ -346,8 +434,6 @@ Status cancel(Session& session, const CancelOptions& options) {
   }
   TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
   for (const Reassignment& r : running) only_log_dirs.erase({r.topic, r.partition});
-  std::vector<std::vector<Cell>> rows;
-  for (const auto& [topic, partition] : only_log_dirs) rows.push_back({topic, partition});
   std::vector<ReassignmentWish> wishes;
   if (!options.file.empty()) {
     for (const Move& move : moves)
@@ -362,12 +448,7 @@ Status cancel(Session& session, const CancelOptions& options) {
           std::ranges::none_of(only_log_dirs, [&](const auto& p) { return p.first == topic; }))
         session.warn(fmt::format("no reassignment of topic {} is in progress", topic));
   }
-  return alter(session, wishes, true,
-               {{"topic", "partition"},
-                [&](size_t i) {
-                  return std::vector<Cell>{wishes[i].topic, wishes[i].partition};
-                }},
-               std::move(rows));
+  return send_cancellations(session, wishes, !options.file.empty(), only_log_dirs);
 }
 
 // ---- progress
@@ -409,7 +490,7 @@ void add_reassign_actions(CommandLine& line) {
       *planned);
   auto started = std::make_shared<PlanOptions>();
   CLI::App& start_app = line.add("start", "move replicas; this replaces a partition's running reassignment",
-                                 [started](Session& s) { return start(s, *started); });
+                                 [started](Session& s) { return ReassignmentStart(s, *started).run(); });
   add_plan_options(start_app, *started);
   add_size_option(start_app, "--throttle", started->throttle,
                   "limit the moves to this many bytes per second on each broker, as in 50MB; waits, then "

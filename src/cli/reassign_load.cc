@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cmath>
 #include <ostream>
+#include <ranges>
 
 #include "client/admin/configs.h"
 #include "config/cluster_keys.h"
@@ -38,9 +39,10 @@ void close_demoted_and_cordoned(Session& session, ReplicaUsage& usage) {
 
 }  // namespace
 
-LoadWish LoadOptions::wish() const {
-  return {{std::ranges::count(measures, "size") > 0, std::ranges::count(measures, "traffic") > 0},
-          max_disk_percent};
+PlacementGoal LoadOptions::goal() const {
+  return {.counts = measures.empty(),
+          .size = std::ranges::count(measures, "size") > 0,
+          .traffic = std::ranges::count(measures, "traffic") > 0};
 }
 
 void add_load_options(CLI::App& app, LoadOptions& options) {
@@ -60,7 +62,7 @@ void add_load_options(CLI::App& app, LoadOptions& options) {
 
 LoadSamples measure_load(Session& session, const LoadOptions& options) {
   Cluster& cluster = session.cluster;
-  const bool with_traffic = options.wish().goal.traffic;
+  const bool with_traffic = options.goal().traffic;
   const auto read = [&] {
     return read_replica_usage(cluster, options.measures.empty() ? cluster.short_timeout() : cluster.timeout(),
                               {.topics = std::nullopt, .report_traffic = with_traffic});
@@ -80,7 +82,7 @@ LoadSamples measure_load(Session& session, const LoadOptions& options) {
   return samples;
 }
 
-void print_cost(Session& session, const PlanCost& cost, const LoadGoal& goal) {
+void print_cost(Session& session, const PlanCost& cost, const PlacementGoal& goal) {
   const auto bytes = [&](double value) {
     return cost.unknown > 0 && value == 0 ? Cell() : size_cell(std::llround(value));
   };
@@ -106,13 +108,16 @@ void print_cost(Session& session, const PlanCost& cost, const LoadGoal& goal) {
     session.out << fmt::format("The sizes of {} partition(s) are unknown.\n", cost.unknown);
 }
 
-void warn_if_uneven(Session& session, const PlanCost& cost, const MoveWish& wish, const LoadGoal& goal) {
-  const auto check = [&](std::string_view name, double PlanCost::Carried::*measure) {
+void warn_if_uneven(Session& session, const PlanCost& cost, const MoveWish& wish) {
+  const auto check = [&](std::string_view name, double PlanCost::Carried::*measure, double negligible) {
     std::map<int32_t, double> loads;
     double total = 0;
     for (const auto& [id, carried] : cost.brokers)
       if (may_use(wish, id) && session.cluster.brokers().contains(BrokerId(id)))
         total += loads[id] = carried.second.*measure;
+    if (loads.empty()) return;
+    const auto [least, most] = std::ranges::minmax(std::views::values(loads));
+    if (most - least < negligible) return;
     std::vector<int32_t> uneven;
     for (const auto& [id, load] : loads)
       if (std::abs(load * static_cast<double>(loads.size()) - total) > kLoadTolerance * total)
@@ -123,8 +128,8 @@ void warn_if_uneven(Session& session, const PlanCost& cost, const MoveWish& wish
           "racks and --max-disk-percent limit the plan",
           name, fmt::join(uneven, ", "), 100 * kLoadTolerance));
   };
-  if (goal.size) check("size", &PlanCost::Carried::bytes);
-  if (goal.traffic) check("traffic", &PlanCost::Carried::traffic);
+  if (wish.goal.size) check("size", &PlanCost::Carried::bytes, kNegligibleBytes);
+  if (wish.goal.traffic) check("traffic", &PlanCost::Carried::traffic, kNegligibleTraffic);
 }
 
 }  // namespace moldau::cli

@@ -6,17 +6,17 @@
 namespace moldau::cli {
 
 struct LoadOptions {
-  LoadWish wish() const;
+  PlacementGoal goal() const;  // with --balance
 
   std::vector<std::string> measures;  // empty: balance by count
   double sample_s = 10;
-  int32_t max_disk_percent = LoadWish().max_disk_percent;
+  int32_t max_disk_percent = MoveWish().max_disk_percent;
 };
 
 void add_load_options(CLI::App& app, LoadOptions& options);  // after --balance
 LoadSamples measure_load(Session& session, const LoadOptions& options);
-void print_cost(Session& session, const PlanCost& cost, const LoadGoal& goal);
+void print_cost(Session& session, const PlanCost& cost, const PlacementGoal& goal);
 // Warns of the brokers that the plan leaves outside the tolerance.
-void warn_if_uneven(Session& session, const PlanCost& cost, const MoveWish& wish, const LoadGoal& goal);
+void warn_if_uneven(Session& session, const PlanCost& cost, const MoveWish& wish);
 
 }  // namespace moldau::cli

@@ -5,18 +5,30 @@
 #include <algorithm>
 #include <set>
 
+#include "client/admin/throttles.h"
+
 namespace moldau::cli {
 namespace {
 
-std::vector<std::string> what_it_waits_for(const PartitionInfo& p, const Reassignment& r) {
+std::vector<std::string> what_it_waits_for(const PartitionInfo& p, const Reassignment& r,
+                                           std::optional<int64_t> throttle) {
+  const auto is_missing = [&](int32_t id) {
+    return std::ranges::count(p.isr, id) == 0 && std::ranges::count(r.removing, id) == 0;
+  };
   std::vector<std::string> why;
   if (!p.has_leader()) why.push_back("a leader");
-  // Where fewer are added than removed, the controller waits for all that stay.
-  for (int32_t id : r.adding.size() < r.removing.size() ? r.replicas : r.adding) {
-    if (std::ranges::count(p.isr, id) > 0 || std::ranges::count(r.removing, id) > 0) continue;
-    const bool offline = std::ranges::find(p.offline, id) != p.offline.end();
-    why.push_back(fmt::format("broker {}: {}", id, offline ? "offline" : "catches up"));
+  // Where fewer are added than removed, the controller waits for all that stay. With quorum.required.acks, it waits for enough.
+  const bool needs_all = r.adding.size() < r.removing.size() || std::ranges::none_of(r.adding, is_missing);
+  bool copies = false;
+  for (int32_t id : needs_all ? r.replicas : r.adding) {
+    if (!is_missing(id)) continue;
+    const bool offline = id < 0 || std::ranges::find(p.offline, id) != p.offline.end();
+    why.push_back(id < 0 ? "a broker for a placeholder"
+                         : fmt::format("broker {}: {}", id, offline ? "offline" : "catches up"));
+    copies |= !offline && p.has_leader();
   }
+  if (copies && throttle) why.push_back(fmt::format("the throttle of {}/s", size_cell(*throttle).text));
+  if (why.empty()) why.push_back("the controller: `moldau controller status` says more");
   return why;
 }
 
@@ -51,6 +63,11 @@ Result<ReassignmentProgress::Look> ReassignmentProgress::look(std::set<BrokerId>
   }
   std::erase_if(look.running, [&](const Reassignment& r) { return !names.contains(r.topic); });
   TRY_ASSIGN(look.sizes, replica_sizes(session_.cluster, look.running, look.unresponsive));
+  if (!look.running.empty()) {
+    const std::set<int32_t> involved = plan_throttles({}, look.running, {}).brokers;
+    if (const auto rates = read_throttle_rates(session_.cluster, &involved, look.unresponsive))
+      look.throttle = lowest_throttle_rate(*rates);
+  }
   if (std::ranges::any_of(plan_, [](const Move& move) { return !move.log_dirs.empty(); })) {
     TRY_ASSIGN(look.locations, replica_locations(session_.cluster));
   }
@@ -86,7 +103,7 @@ std::vector<Cell> ReassignmentProgress::running_row(const Look& now, const Reass
           bytes.known ? Cell(bytes.all) : Cell(),
           percent,
           Cell(seconds_left(now, r)),
-          p ? what_it_waits_for(*p, r) : std::vector<std::string>()};
+          p ? what_it_waits_for(*p, r, now.throttle) : std::vector<std::string>()};
 }
 
 std::vector<Cell> ReassignmentProgress::planned_row(const Look& now, const Move& move) const {

@@ -30,6 +30,7 @@ class ReassignmentProgress {
     ReplicaSizes sizes;
     std::map<ReplicaId, ReplicaLocation> locations;  // if the plan names log directories
     std::set<BrokerId> unresponsive;                 // their sizes are missing
+    std::optional<int64_t> throttle;                 // the lowest rate of their brokers
     Instant at{};
 
     const PartitionInfo* partition(const std::string& topic, int32_t index) const;

@@ -25,8 +25,14 @@ PartitionInfo partition_info(const protocol::MetadataResponse::MetadataResponseP
 
 Result<std::vector<TopicInfo>> topics(Cluster& cluster, protocol::MetadataRequest request) {
   TRY_ASSIGN(const auto reply, cluster.metadata(std::move(request)));
+  return read_topics(reply.message);
+}
+
+}  // namespace
+
+std::vector<TopicInfo> read_topics(const protocol::MetadataResponse& response) {
   std::vector<TopicInfo> out;
-  for (const auto& topic : reply->topics) {
+  for (const auto& topic : response.topics) {
     TopicInfo info;
     info.name = std::string(topic.name.value_or(""));
     info.id = topic.topic_id;
@@ -39,8 +45,6 @@ Result<std::vector<TopicInfo>> topics(Cluster& cluster, protocol::MetadataReques
   std::ranges::sort(out, {}, &TopicInfo::name);
   return out;
 }
-
-}  // namespace
 
 const PartitionInfo* TopicInfo::partition(int32_t index) const {
   const auto at = std::ranges::lower_bound(partitions, index, {}, &PartitionInfo::index);

@@ -36,6 +36,7 @@ struct TopicInfo {
 const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
                                     int32_t index);
 
+std::vector<TopicInfo> read_topics(const protocol::MetadataResponse& response);  // by name
 // Both by name. A topic that isn't there comes with its error.
 Result<std::vector<TopicInfo>> all_topics(Cluster& cluster);
 Result<std::vector<TopicInfo>> named_topics(Cluster& cluster, std::span<const std::string> names);

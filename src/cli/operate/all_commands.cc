@@ -66,6 +66,7 @@ void add_decommission(CommandLine& line) {
 }
 
 void add_broker_actions(CommandLine& line) {
+  line.add("list", "list the brokers, like `moldau cluster brokers`", list_brokers);
   add_safe_to_stop(line);
   auto broker = std::make_shared<int32_t>(0);
   add_node_id(line.add("demote", "move all leaderships off a broker, which keeps its replicas in sync",
@@ -126,8 +127,8 @@ std::vector<ClientCommand> list_commands() {
     if (command.add_actions == add_cluster_actions) command.add_actions = add_cluster_actions_with_health;
     if (command.add_actions == add_topic_actions) command.add_actions = add_topic_actions_with_trim;
   }
-  commands.push_back(
-      {"broker", "check that a node is safe to stop; demote or decommission a broker", add_broker_actions});
+  commands.push_back({"broker", "list, demote or decommission brokers; check that a node is safe to stop",
+                      add_broker_actions});
   commands.push_back({"elect", "elect preferred or unclean partition leaders", add_elect_actions});
   commands.push_back(
       {"quorum", "describe the controller quorum, and add or remove voters", add_quorum_actions});

@@ -2,79 +2,92 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <utility>
 
 #include "client/admin/throttles.h"
 #include "client/admin/transfer.h"
 #include "client/operate/drain.h"
-#include "client/operate/healing_exclusion.h"
-#include "client/operate/survey.h"
 
 namespace moldau::cli {
 namespace {
 
 constexpr Duration kDrainPollInterval = std::chrono::milliseconds(500);
+constexpr int kMaxMovesOfOnePartition = 5;
 
 class Decommission {
  public:
   Decommission(Session& session, const DecommissionOptions& options)
-      : session_(session), cluster_(session.cluster), options_(options) {}
+      : session_(session), cluster_(session.cluster), options_(options), broker_(options.broker) {}
 
   Status run() {
-    using enum DrainStep::Kind;
-    for (bool first = true;; first = false) {
-      TRY_ASSIGN(const DrainStep step, settled_step(first));
-      if (first && step.kind == kFinished)
-        session_.warn(
-            fmt::format("broker {} is not registered and has no replicas, so there is nothing to "
-                        "remove. Check the id with `moldau cluster describe`",
-                        options_.broker));
-      if (options_.dry_run) return print_result("dry run: nothing was changed", step.moves);
-      if (step.kind == kFinished)
-        end_healing_exclusion(cluster_, options_.broker, warn_);
-      else if (step.excludes_from_healing && !std::exchange(excluded_, true))
-        exclude_from_healing(cluster_, options_.broker, warn_);
-      if (step.kind == kStartMoves) {
-        TRY(start_moves(step.moves));
-        continue;
-      }
-      if (step.kind == kAwaitMoves) {
-        TRY(await_moves(step));
-      } else {
-        if (step.kind != kFinished || throttled_) TRY(remove_own_throttle());
-        if (step.kind == kFinished) return print_result("not registered", started_);
-        if (options_.drain_only) return print_result("drained", started_);
-        if (step.kind == kUnregister) return unregister();
-        const std::string next =
-            step.is_voter
-                ? fmt::format("It is a voter: run `moldau quorum remove {}`, then stop it", options_.broker)
-                : "Stop it now";
-        report(fmt::format("broker {} has no replicas. {}; it is unregistered once it is fenced",
-                           options_.broker, next));
-      }
-      cluster_.wire().pause(kDrainPollInterval);
+    TRY_ASSIGN(DrainStep step, find_drain_step(cluster_, broker_));
+    if (step.is_voter)
+      session_.warn(
+          fmt::format("node {0} is also a voter, and stays one until `moldau quorum remove {0}`", broker_));
+    if (step.kind == DrainStep::Kind::kFinished)
+      session_.warn(
+          fmt::format("broker {} is not registered and has no replicas, so there is nothing to "
+                      "remove. Check the id with `moldau cluster describe`",
+                      broker_));
+    if (options_.dry_run) {
+      print(session_.out, session_.format, result("dry run: nothing was changed", step.moves));
+      return {};
     }
+    const Status done = follow(std::move(step));
+    if (!done && throttled_ && !remove_own_throttle())
+      session_.warn("the throttle may still be set; `moldau reassign wait` removes it");
+    return done;
   }
 
  private:
-  // A drain may take hours, so it outlasts a change of the controller.
-  Result<health::ClusterState> survey(bool first) {
-    Result<health::ClusterState> state = survey_cluster(cluster_);
-    for (Retry retry(cluster_);
-         !state && !first &&
-         retry.again(ErrorCode::kNetworkException, "the state of the cluster: " + state.error().message);)
-      state = survey_cluster(cluster_);
-    return state;
+  // A drain may take hours, so it outlasts a change of the controller, or the restart of a broker.
+  Status follow(DrainStep step) {
+    for (std::optional<Retry> retry;;) {
+      const Result<bool> ended = take(step);
+      if (ended && *ended) return {};
+      if (ended)
+        retry.reset();
+      else if (!(retry ? *retry : retry.emplace(cluster_)).again(passing(ended.error())))
+        return std::unexpected(ended.error());
+      TRY_ASSIGN(step, next_step());
+    }
   }
 
-  Result<DrainStep> settled_step(bool first) {
-    return settled_drain_step(options_.broker, [&] {
-      Result<health::ClusterState> state = survey(first);
-      if (std::exchange(first, false) && state && state->quorum.voter(options_.broker))
-        session_.warn(fmt::format("node {0} is also a voter, and stays one until `moldau quorum remove {0}`",
-                                  options_.broker));
-      return state;
-    });
+  Result<DrainStep> next_step() {
+    for (Retry retry(cluster_);;) {
+      Result<DrainStep> step = find_drain_step(cluster_, broker_, !times_moved_.empty());
+      if (step || step.error().code == ErrorCode::kInvalidReplicationFactor ||
+          !retry.again(ErrorCode::kNetworkException, "the state of the cluster: " + step.error().message))
+        return step;
+    }
+  }
+
+  // True: the command has ended.
+  Result<bool> take(const DrainStep& step) {
+    using enum DrainStep::Kind;
+    if (step.kind != kFinished && step.excludes_from_healing && !std::exchange(excluded_, true))
+      exclude_broker(cluster_, broker_, warn_);
+    if (step.kind == kStartMoves) {
+      TRY(start_moves(step.moves));
+      return false;
+    }
+    if (step.kind == kAwaitMoves) {
+      TRY(await_moves(step));
+    } else {
+      if (step.kind != kFinished || throttled_) TRY(remove_own_throttle());
+      if (step.kind != kAwaitStop || options_.drain_only) {
+        TRY(finish(step));
+        return true;
+      }
+      const std::string next =
+          step.is_voter ? fmt::format("It is a voter: run `moldau quorum remove {}`, then stop it", broker_)
+                        : "Stop it now";
+      report(
+          fmt::format("broker {} has no replicas. {}; it is unregistered once it is fenced", broker_, next));
+    }
+    cluster_.wire().pause(kDrainPollInterval);
+    return false;
   }
 
   void report(std::string line) {
@@ -83,15 +96,28 @@ class Decommission {
   }
 
   Status start_moves(const std::vector<Move>& moves) {
-    TRY(start_drain_moves(cluster_, moves, options_.throttle));
+    for (const Move& move : moves)
+      if (const auto at = times_moved_.find({move.topic, move.partition});
+          at != times_moved_.end() && at->second == kMaxMovesOfOnePartition)
+        return fail(
+            ErrorCode::kInvalidReplicaAssignment,
+            fmt::format("{}-{} keeps returning to broker {}. Another command undoes its move, or drains a "
+                        "broker that is needed in this one's place",
+                        move.topic, move.partition, broker_));
     throttled_ = options_.throttle != 0;
-    started_.insert(started_.end(), moves.begin(), moves.end());
-    report(fmt::format("moving {} replicas off broker {}", moves.size(), options_.broker));
+    TRY_ASSIGN(const auto started, start_drain_moves(cluster_, moves, options_.throttle));
+    for (const Move& move : moves) ++times_moved_[{move.topic, move.partition}];
+    started_.insert(started_.end(), started.begin(), started.end());
+    report(fmt::format("moving {} replicas off broker {}", started.size(), broker_));
     return {};
   }
 
   Status await_moves(const DrainStep& step) {
-    if (!throttled_) TRY(throttle_running_moves());  // moves of an earlier run get this run's rate
+    if (options_.throttle != 0) {
+      // The moves of an earlier run get this run's rate.
+      TRY(std::exchange(throttled_, true) ? keep_throttles(cluster_, step.running, options_.throttle)
+                                          : set_throttles(cluster_, {}, options_.throttle));
+    }
     if (step.stopped_destination)
       report(
           fmt::format("waiting for broker {}, which is down. If it will not return, undo its moves with "
@@ -100,12 +126,6 @@ class Decommission {
     else
       report(transfer_summary(cluster_, step.running));
     return {};
-  }
-
-  Status throttle_running_moves() {
-    if (options_.throttle == 0) return {};
-    throttled_ = true;
-    return set_throttles(cluster_, {}, options_.throttle);
   }
 
   // With --throttle it also removes the throttle of an earlier run that was interrupted.
@@ -118,24 +138,37 @@ class Decommission {
     return {};
   }
 
-  Status unregister() {
-    TRY(unregister_drained(cluster_, options_.broker, warn_));
-    return print_result("unregistered", started_);
+  Status finish(const DrainStep& step) {
+    const std::string moved = count_phrase(std::ssize(times_moved_), "replica");
+    if (step.kind == DrainStep::Kind::kFinished) {
+      forget_broker(cluster_, broker_, step.is_voter, warn_);
+      session_.conclude(fmt::format("Broker {} is not registered.", broker_),
+                        result("not registered", started_));
+    } else if (options_.drain_only) {
+      session_.conclude(
+          fmt::format("Moved {} off broker {}, which is now empty and still registered.", moved, broker_),
+          result("drained", started_));
+    } else {
+      TRY(unregister_drained(cluster_, broker_, step.is_voter, warn_));
+      session_.conclude(fmt::format("Moved {} off broker {}, and unregistered it.", moved, broker_),
+                        result("unregistered", started_));
+    }
+    return {};
   }
 
-  Status print_result(std::string_view result, const std::vector<Move>& moves) {
+  Description result(std::string_view outcome, const std::vector<Move>& moves) const {
     Table table{"moves", {"topic", "partition", "target"}, {}};
     for (const Move& move : moves) table.rows.push_back({move.topic, move.partition, move.replicas});
-    print(session_.out, session_.format,
-          Description{{{"broker", options_.broker}, {"result", result}}, {std::move(table)}});
-    return {};
+    return {{{"broker", broker_}, {"result", outcome}}, {std::move(table)}};
   }
 
   Session& session_;
   Cluster& cluster_;
   const DecommissionOptions& options_;
+  const int32_t broker_;
   const Warn warn_ = [this](const std::string& line) { session_.warn(line); };
   std::vector<Move> started_;
+  std::map<std::pair<std::string, int32_t>, int> times_moved_;
   std::string reported_;
   bool excluded_ = false, throttled_ = false, removed_throttle_ = false;
 };

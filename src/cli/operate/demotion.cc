@@ -43,7 +43,9 @@ Status demote_broker(Session& session, int32_t broker) {
                             "replica that is not demoted. Controllers of Apache Kafka, and of Moldau before "
                             "0.4, ignore a demotion",
                             broker, led.size(), led.front()));
-  print(session.out, session.format, Description{{{"broker", broker}, {"result", "demoted"}}, {}});
+  session.conclude(
+      fmt::format("Demoted broker {0}, which leads no partition until `moldau broker promote {0}`.", broker),
+      Description{{{"broker", broker}, {"result", "demoted"}}, {}});
   return {};
 }
 
@@ -51,7 +53,8 @@ Status promote_broker(Session& session, int32_t broker) {
   TRY(alter_demoted(session, config::Operation::kSubtract, broker));
   session.warn(
       "leaderships return with the next preferred election. `moldau elect preferred --all` starts one");
-  print(session.out, session.format, Description{{{"broker", broker}, {"result", "promoted"}}, {}});
+  session.conclude(fmt::format("Broker {} may lead again.", broker),
+                   Description{{{"broker", broker}, {"result", "promoted"}}, {}});
   return {};
 }
 

@@ -7,6 +7,11 @@
 namespace moldau::cli {
 namespace {
 
+// The command has found each partition, so one that is unknown now was deleted meanwhile.
+bool needs_no_election(ErrorCode error) {
+  return error == ErrorCode::kElectionNotNeeded || error == ErrorCode::kUnknownTopicOrPartition;
+}
+
 Status send_elections(Session& session, const protocol::ElectLeadersRequest& request, Table& elected) {
   // Version 0 has no election type.
   TRY_ASSIGN(const auto reply,
@@ -16,7 +21,7 @@ Status send_elections(Session& session, const protocol::ElectLeadersRequest& req
     for (const auto& p : topic.partition_result) {
       if (p.error_code == 0)
         elected.rows.push_back({topic.topic, p.partition_id, "elected"});
-      else if (static_cast<ErrorCode>(p.error_code) != ErrorCode::kElectionNotNeeded)
+      else if (!needs_no_election(static_cast<ErrorCode>(p.error_code)))
         session.failed(
             answer_error(fmt::format("{}-{}", topic.topic, p.partition_id), p.error_code, p.error_message));
     }

@@ -91,6 +91,7 @@ constexpr UsageExample kExamples[] = {
      "moldau broker safe-to-stop 2"},
     {"broker safe-to-stop", "In a rolling restart, wait until node 3 may stop",
      "moldau broker safe-to-stop 3 --wait"},
+    {"broker list", "List the brokers", "moldau broker list"},
     {"broker demote", "Move the leaderships off broker 2 before maintenance", "moldau broker demote 2"},
     {"broker promote", "Let broker 2 lead again after maintenance", "moldau broker promote 2"},
     {"broker decommission", "Show the moves that would empty broker 4",

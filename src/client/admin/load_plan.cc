@@ -1,7 +1,5 @@
 #include "client/admin/load_plan.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 
@@ -21,7 +19,7 @@ double room_of(const ReplicaUsage& usage, int32_t broker, int32_t max_percent) {
 
 // A replica that is catching up, as in a running reassignment, still needs the rest of its space.
 void reserve_for_lagging(const std::string& topic, const PartitionInfo& p, double bytes,
-                         const ReplicaUsage& usage, std::map<int32_t, LoadedBroker>& brokers) {
+                         const ReplicaUsage& usage, PlacementBrokers& brokers) {
   for (const int32_t id : p.replicas) {
     if (!brokers.contains(id) || std::ranges::count(p.isr, id) > 0) continue;
     const ReplicaUsage::Replica* own = usage.find(topic, p.index, id);
@@ -94,43 +92,19 @@ bool LoadSamples::lacks_counters() const {
                              [](const auto& entry) { return entry.second.produced_bytes < 0; });
 }
 
-Result<BalancedPlan> plan_load_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
-                                     const MoveWish& wish, const LoadSamples& samples, const LoadWish& load) {
-  TRY_ASSIGN(const auto required, plan_moves(topics, brokers, wish));
-  const PlannedTargets targets(topics, required);
-  std::map<int32_t, LoadedBroker> usable;
-  for (const Broker& broker : brokers) {
-    const int32_t id = broker.id.value;
-    if (!may_use(wish, id)) continue;
-    if (const auto failed = samples.now.failures.find(id); failed != samples.now.failures.end())
+Status LoadSamples::limit_room(const std::vector<TopicInfo>& topics, int32_t max_disk_percent,
+                               PlacementBrokers& brokers) const {
+  for (auto& [id, broker] : brokers) {
+    if (broker.role != BrokerRole::kReceives) continue;
+    if (const auto failed = now.failures.find(id); failed != now.failures.end())
       return fail(failed->second.code, "cannot measure the load of " + failed->second.message);
-    usable[id] = {broker.rack.value_or(""), room_of(samples.now, id, load.max_disk_percent)};
+    broker.room = room_of(now, id, max_disk_percent);
   }
-  const std::set<std::string_view> chosen(wish.topics.begin(), wish.topics.end());
-  BalancedPlan plan;
-  std::vector<LoadedPartition> partitions;
-  std::vector<std::pair<const std::string*, int32_t>> names;
-  for (const TopicInfo& topic : topics) {
-    const bool is_chosen = chosen.empty() || chosen.contains(topic.name);
-    for (const PartitionInfo& p : topic.partitions) {
-      const auto measured = samples.load_of(topic.name, p);
-      const bool can_move =
-          measured && std::ranges::all_of(targets.of(p), [&](int32_t id) { return usable.contains(id); });
-      plan.pinned += is_chosen && !can_move;
-      partitions.push_back(
-          {p.replicas, targets.of(p), measured.value_or(PartitionLoad()), !is_chosen || !can_move});
-      names.emplace_back(&topic.name, p.index);
-      reserve_for_lagging(topic.name, p, partitions.back().load.bytes, samples.now, usable);
-    }
-  }
-  if (const auto i = balance_load(partitions, usable, load.goal))
-    return fail(ErrorCode::kInvalidReplicaAssignment,
-                fmt::format("{}-{}: no broker of a suitable rack has room for it below {} % of its disk",
-                            *names[*i].first, names[*i].second, load.max_disk_percent));
-  for (size_t i = 0; i < partitions.size(); ++i)
-    if (partitions[i].replicas != partitions[i].holders)
-      plan.moves.push_back({*names[i].first, names[i].second, partitions[i].replicas});
-  return plan;
+  for (const TopicInfo& topic : topics)
+    for (const PartitionInfo& p : topic.partitions)
+      reserve_for_lagging(topic.name, p, static_cast<double>(now.size_of(topic.name, p).value_or(0)), now,
+                          brokers);
+  return {};
 }
 
 PlanCost cost_of(const std::vector<TopicInfo>& topics, const std::vector<Move>& moves,

@@ -1,8 +1,7 @@
-// Plans by measured load, and what any plan costs. Pure.
+// The measured load that plans go by, and what any plan costs. Pure.
 #pragma once
 #include "client/admin/reassign_plan.h"
 #include "client/admin/replica_usage.h"
-#include "metadata/balance/load_balance.h"
 
 namespace moldau::client {
 
@@ -10,19 +9,13 @@ struct LoadSamples {
   // Unknown without a size. The traffic is the leader's; without counters, it is the growth of its log.
   std::optional<PartitionLoad> load_of(const std::string& topic, const PartitionInfo& partition) const;
   bool lacks_counters() const;
+  // Sets the room of each broker that receives. Fails if one of them was not measured.
+  Status limit_room(const std::vector<TopicInfo>& topics, int32_t max_disk_percent,
+                    PlacementBrokers& brokers) const;
 
   ReplicaUsage before, now;
   double seconds = 0;  // between the two; 0: there is only `now`
 };
-
-struct LoadWish {
-  LoadGoal goal;
-  int32_t max_disk_percent = 85;
-};
-
-// plan_moves(), then balance_load(). All topics count, and the chosen ones move.
-Result<BalancedPlan> plan_load_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
-                                     const MoveWish& wish, const LoadSamples& samples, const LoadWish& load);
 
 struct PlanCost {
   struct Carried {

@@ -5,9 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "client/admin/load_plan.h"
 #include "client/json_input.h"
-#include "metadata/balance/balance.h"
-#include "metadata/balance/broker_loads.h"
 
 namespace moldau::client {
 namespace {
@@ -42,74 +41,85 @@ Result<Move> parse_move(const json::Value& entry) {
   return move;
 }
 
-class ChosenTopics {
+class MovePlanner {
  public:
-  explicit ChosenTopics(const MoveWish& wish) : names_(wish.topics.begin(), wish.topics.end()) {}
-  bool contains(const TopicInfo& topic) const { return names_.empty() || names_.contains(topic.name); }
+  MovePlanner(const MoveWish& wish, const LoadSamples* samples)
+      : wish_(wish), samples_(samples), chosen_(wish.topics.begin(), wish.topics.end()) {}
 
- private:
-  std::set<std::string_view> names_;
-};
-
-class Planner {
- public:
-  Planner(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers, const MoveWish& wish)
-      : wish_(wish) {
-    for (const Broker& broker : brokers) {
-      racks_[broker.id.value] = broker.rack;
-      if (may_use(wish, broker.id.value)) load_.add_broker(broker.id.value);
+  Result<MovePlan> plan(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers) {
+    for (const Broker& broker : brokers)
+      brokers_[broker.id.value] = {broker.rack.value_or(""), role_of(broker.id.value)};
+    if (by_load()) TRY(samples_->limit_room(topics, wish_.max_disk_percent, brokers_));
+    for (size_t i = 0; i < topics.size(); ++i)
+      if (is_chosen(topics[i]) || !wish_.goal.counts)
+        for (const PartitionInfo& p : topics[i].partitions) add(i, topics[i], p);
+    if (const auto placed = plan_placement(partitions_, brokers_, wish_.goal); !placed)
+      return explain(topics, placed.error());
+    MovePlan plan;
+    const bool has_goal = wish_.goal.counts || by_load();
+    for (size_t i = 0; i < partitions_.size(); ++i) {
+      const PlacedPartition& p = partitions_[i];
+      if (p.replicas != p.holders) plan.moves.push_back({topics[p.topic].name, indexes_[i], p.replicas});
+      plan.pinned +=
+          has_goal && is_chosen(topics[p.topic]) &&
+          (p.pinned || !std::ranges::all_of(p.replicas, [this](int32_t id) { return receives(id); }));
     }
-    for (const TopicInfo& topic : topics)
-      for (const PartitionInfo& p : topic.partitions) load_.count(p.replicas, 1);
-  }
-
-  Result<std::optional<Move>> plan(const std::string& topic, const PartitionInfo& p) {
-    const size_t factor =
-        static_cast<size_t>(wish_.replication_factor.value_or(static_cast<int32_t>(p.replicas.size())));
-    std::vector<int32_t> target = p.replicas;
-    if (target.size() > factor) shrink(target, factor);
-    load_.count(p.replicas, -1);
-    for (size_t place = 0; place < factor; ++place) {
-      if (place < target.size() && !must_leave(target[place])) continue;
-      if (place == target.size()) target.push_back(kNobody);
-      target[place] = kNobody;
-      const auto chosen =
-          load_.choose(target, place, [&](int32_t id) { return has_rack(target, racks_.at(id)) ? 1 : 0; });
-      if (!chosen)
-        return fail(ErrorCode::kInvalidReplicationFactor,
-                    fmt::format("{}-{}: {} replicas need as many brokers, but only {} can be used", topic,
-                                p.index, factor, load_.size()));
-      target[place] = *chosen;
-    }
-    load_.count(target, 1);
-    if (target == p.replicas) return std::nullopt;
-    return Move{topic, p.index, std::move(target)};
+    return plan;
   }
 
  private:
-  static constexpr int32_t kNobody = -1000;
-
+  bool by_load() const { return wish_.goal.size || wish_.goal.traffic; }
+  bool is_chosen(const TopicInfo& topic) const { return chosen_.empty() || chosen_.contains(topic.name); }
   bool must_leave(int32_t id) const {
     return wish_.from.contains(id) || (wish_.from.empty() && !wish_.to.empty() && !wish_.to.contains(id));
   }
-  // Those to be left first, then placeholders and fenced brokers, then the last ones.
-  void shrink(std::vector<int32_t>& target, size_t factor) const {
-    for (size_t i = target.size(); i-- > 0 && target.size() > factor;)
-      if (must_leave(target[i])) target.erase(target.begin() + static_cast<std::ptrdiff_t>(i));
-    for (size_t i = target.size(); i-- > 0 && target.size() > factor;)
-      if (!racks_.contains(target[i])) target.erase(target.begin() + static_cast<std::ptrdiff_t>(i));
-    target.resize(std::min(target.size(), factor));
+  bool receives(int32_t id) const {
+    const auto at = brokers_.find(id);
+    return at != brokers_.end() && at->second.role == BrokerRole::kReceives;
   }
-  bool has_rack(const std::vector<int32_t>& replicas, const std::optional<std::string>& rack) const {
-    return std::ranges::any_of(replicas, [&](int32_t id) {
-      const auto at = racks_.find(id);
-      return at != racks_.end() && !must_leave(id) && at->second == rack;
+  BrokerRole role_of(int32_t id) const {
+    if (must_leave(id)) return BrokerRole::kLeaves;
+    if (!may_use(wish_, id)) return BrokerRole::kFixed;
+    return wish_.spare.contains(id) ? BrokerRole::kSpare : BrokerRole::kReceives;
+  }
+
+  void add(size_t number, const TopicInfo& topic, const PartitionInfo& p) {
+    const auto load = samples_ ? samples_->load_of(topic.name, p) : std::nullopt;
+    const auto factor = static_cast<size_t>(wish_.replication_factor.value_or(std::ssize(p.replicas)));
+    bool must_change = factor != p.replicas.size();
+    for (const int32_t id : p.replicas) {
+      if (!must_leave(id)) continue;
+      brokers_[id].role = BrokerRole::kLeaves;  // it may be fenced, or a placeholder
+      must_change = true;
+    }
+    const bool is_unmeasured = by_load() && !load && !must_change;
+    partitions_.push_back(
+        {number, p.replicas, load.value_or(PartitionLoad()), factor, !is_chosen(topic) || is_unmeasured});
+    indexes_.push_back(p.index);
+  }
+
+  std::unexpected<Error> explain(const std::vector<TopicInfo>& topics,
+                                 const PlacementFailure& failure) const {
+    const PlacedPartition& p = partitions_[failure.partition];
+    const std::string name = fmt::format("{}-{}", topics[p.topic].name, indexes_[failure.partition]);
+    if (failure.cause == PlacementFailure::Cause::kNoRoom)
+      return fail(ErrorCode::kInvalidReplicaAssignment,
+                  fmt::format("{}: no broker of a suitable rack has room for it below {} % of its disk", name,
+                              wish_.max_disk_percent));
+    const auto usable = std::ranges::count_if(brokers_, [](const auto& entry) {
+      return entry.second.role == BrokerRole::kReceives || entry.second.role == BrokerRole::kSpare;
     });
+    return fail(
+        ErrorCode::kInvalidReplicationFactor,
+        fmt::format("{}: {} replicas need as many brokers, but only {} can be used", name, p.factor, usable));
   }
 
   const MoveWish& wish_;
-  std::map<int32_t, std::optional<std::string>> racks_;
-  BrokerLoads load_;  // of those that may be used
+  const LoadSamples* samples_;
+  const std::set<std::string_view> chosen_;
+  PlacementBrokers brokers_;
+  std::vector<PlacedPartition> partitions_;
+  std::vector<int32_t> indexes_;  // of those partitions in their topics
 };
 
 Status check_brokers(const std::vector<Broker>& brokers, const std::set<int32_t>& named) {
@@ -174,49 +184,17 @@ void apply_targets(std::span<const Reassignment> running, std::vector<TopicInfo>
   }
 }
 
-Result<std::vector<Move>> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
-                                     const MoveWish& wish) {
+Result<MovePlan> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
+                            const MoveWish& wish, const LoadSamples* samples) {
   TRY(check_brokers(brokers, wish.to));  // one to be left may be gone already
-  Planner planner(topics, brokers, wish);
-  const ChosenTopics chosen(wish);
-  std::vector<Move> moves;
-  for (const TopicInfo& topic : topics) {
-    if (!chosen.contains(topic)) continue;
-    for (const PartitionInfo& partition : topic.partitions) {
-      TRY_ASSIGN(auto move, planner.plan(topic.name, partition));
-      if (move) moves.push_back(std::move(*move));
-    }
-  }
-  return moves;
+  return MovePlanner(wish, samples).plan(topics, brokers);
 }
 
-Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
-                                         const std::vector<Broker>& brokers, const MoveWish& wish) {
-  TRY_ASSIGN(const auto required, plan_moves(topics, brokers, wish));
-  BrokerRacks racks;
-  for (const Broker& broker : brokers)
-    if (may_use(wish, broker.id.value)) racks[broker.id.value] = broker.rack.value_or("");
-  std::vector<const PartitionInfo*> current;
-  std::vector<BalancedPartition> partitions;
-  const ChosenTopics chosen(wish);
-  auto next = required.begin();  // in the same order
-  for (size_t t = 0; t < topics.size(); ++t) {
-    if (!chosen.contains(topics[t])) continue;
-    for (const PartitionInfo& p : topics[t].partitions) {
-      const bool moves =
-          next != required.end() && next->topic == topics[t].name && next->partition == p.index;
-      current.push_back(&p);
-      partitions.push_back({t, moves ? (next++)->replicas : p.replicas});
-    }
-  }
-  partitions = balance(std::move(partitions), racks);
-  BalancedPlan plan;
-  for (size_t i = 0; i < partitions.size(); ++i) {
-    plan.pinned += is_pinned(partitions[i], racks);
-    if (partitions[i].replicas != current[i]->replicas)
-      plan.moves.push_back({topics[partitions[i].topic].name, current[i]->index, partitions[i].replicas});
-  }
-  return plan;
+std::vector<ReassignmentWish> wishes_of(std::span<const Move> moves) {
+  std::vector<ReassignmentWish> wishes;
+  wishes.reserve(moves.size());
+  for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
+  return wishes;
 }
 
 }  // namespace moldau::client

@@ -10,6 +10,7 @@
 #include "client/admin/log_dir_moves.h"
 #include "client/admin/reassignments.h"
 #include "client/topics.h"
+#include "metadata/balance/planner.h"
 
 namespace moldau::client {
 
@@ -36,26 +37,26 @@ struct MoveWish {
   std::set<int32_t> from;                     // brokers to leave; empty: those that aren't in `to`
   std::set<int32_t> to;                       // brokers that may be used; empty: all that aren't in `from`
   std::optional<int32_t> replication_factor;  // nullopt: as it is
+  PlacementGoal goal{};
+  int32_t max_disk_percent = 85;  // for the goals `size` and `traffic`
+  std::set<int32_t> spare{};      // brokers that get a replica only if no other can take it
 };
 
 inline bool may_use(const MoveWish& wish, int32_t id) {
   return !wish.from.contains(id) && (wish.to.empty() || wish.to.contains(id));
 }
 
-// Those that change something. Each replica on a broker to be left goes to one that has none of the partition: from a rack that
-// the partition isn't in if there is one, then the one with the fewest replicas (preferred leaders, where the first of the
-// partition is replaced), then the lowest id. It takes the place in the order, so leaderships are spread as they were.
-// INVALID_REPLICATION_FACTOR if there are too few brokers; BROKER_NOT_AVAILABLE names one that isn't there.
-Result<std::vector<Move>> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
-                                     const MoveWish& wish);
-
-struct BalancedPlan {
-  std::vector<Move> moves;
+struct LoadSamples;
+struct MovePlan {
+  std::vector<Move> moves;  // those that change something
   int64_t pinned =
-      0;  // partitions that were not balanced: they have a placeholder, or a broker that may not be used
+      0;  // partitions that a goal left alone: they have a placeholder, or a broker that may not be used
 };
-// plan_moves(), then balance() of the chosen topics over the brokers that may be used. Other topics do not count.
-Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
-                                         const std::vector<Broker>& brokers, const MoveWish& wish);
+// Gives the wish to the planner. With the goal `counts`, topics that are not named do not count. The goals `size` and
+// `traffic` need `samples`; otherwise they only let small replicas move first.
+// INVALID_REPLICATION_FACTOR if there are too few brokers; BROKER_NOT_AVAILABLE names one that isn't there.
+Result<MovePlan> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
+                            const MoveWish& wish, const LoadSamples* samples = nullptr);
+std::vector<ReassignmentWish> wishes_of(std::span<const Move> moves);
 
 }  // namespace moldau::client

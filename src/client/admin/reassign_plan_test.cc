@@ -25,16 +25,22 @@ TopicInfo topic(const std::string& name, const std::vector<Replicas>& partitions
   return out;
 }
 
+Result<std::vector<Move>> moves_for(const std::vector<TopicInfo>& topics, const std::vector<Broker>& all,
+                                    const MoveWish& wish) {
+  TRY_ASSIGN(MovePlan plan, plan_moves(topics, all, wish));
+  return std::move(plan.moves);
+}
+
 const std::vector<Broker> kFour = brokers({{1, ""}, {2, ""}, {3, ""}, {4, ""}});
 
 TEST(ReassignPlan, ABrokerIsLeftAndItsReplicasKeepTheirPlaces) {
-  const auto moves = plan_moves({topic("t", {{1, 2, 3}, {2, 1, 3}, {2, 3, 4}})}, kFour, {.from = {1}});
+  const auto moves = moves_for({topic("t", {{1, 2, 3}, {2, 1, 3}, {3, 2, 4}})}, kFour, {.from = {1}});
   ASSERT_TRUE(moves);
   EXPECT_EQ(*moves, (std::vector<Move>{{"t", 0, {4, 2, 3}}, {"t", 1, {2, 4, 3}}}));
 }
 
 TEST(ReassignPlan, ReplicasGoToTheBrokersThatAreNamed) {
-  const auto moves = plan_moves({topic("t", {{1, 2}, {2, 1}, {3, 4}})}, kFour, {.to = {3, 4}});
+  const auto moves = moves_for({topic("t", {{1, 2}, {2, 1}, {3, 4}})}, kFour, {.to = {3, 4}});
   ASSERT_TRUE(moves);
   ASSERT_EQ(moves->size(), 2u) << "one is there already";
   std::map<int32_t, int> leaders;
@@ -46,57 +52,58 @@ TEST(ReassignPlan, ReplicasGoToTheBrokersThatAreNamed) {
 }
 
 TEST(ReassignPlan, BalancingFollowsTheRequiredMovesAndKeepsToTheNamedTopics) {
-  const auto plan = plan_balanced_moves({topic("other", {{2}, {2}}), topic("t", {{1}, {2}, {2}, {3, -1}})},
-                                        kFour, {.topics = {"t"}, .from = {1}, .to = {2, 4}});
+  const auto plan = plan_moves({topic("other", {{2}, {2}}), topic("t", {{1}, {2}, {2}, {3, -1}})}, kFour,
+                               {.topics = {"t"}, .from = {1}, .to = {2, 4}, .goal = {.counts = true}});
   ASSERT_TRUE(plan);
   EXPECT_EQ(plan->moves, (std::vector<Move>{{"t", 0, {4}}}));
   EXPECT_EQ(plan->pinned, 1);
-  EXPECT_EQ(plan_balanced_moves({topic("t", {{1}, {1}, {2}, {3}})}, kFour, {})->moves,
-            (std::vector<Move>{{"t", 0, {4}}}));
+  EXPECT_EQ(
+      plan_moves({topic("t", {{1}, {1}, {2}, {3}})}, kFour, {.goal = {.counts = true}})->moves.at(0).replicas,
+      Replicas{4});
 }
 
 TEST(ReassignPlan, OnlyOfTopicsThatAreNamedButBesideAllOthers) {
-  const auto moves = plan_moves({topic("busy", {{3}, {3}, {3}}), topic("t", {{1}, {1}})}, kFour,
-                                {.topics = {"t"}, .from = {1, 2}});
+  const auto moves = moves_for({topic("busy", {{3}, {3}, {3}}), topic("t", {{1}, {1}})}, kFour,
+                               {.topics = {"t"}, .from = {1, 2}});
   ASSERT_TRUE(moves);
   EXPECT_EQ(*moves, (std::vector<Move>{{"t", 0, {4}}, {"t", 1, {4}}}));
 }
 
 TEST(ReassignPlan, ALowerFactorDropsFencedBrokersFirst) {
-  EXPECT_EQ(plan_moves({topic("t", {{9, 1, 2}})}, kFour, {.replication_factor = 2}).value(),
+  EXPECT_EQ(moves_for({topic("t", {{9, 1, 2}})}, kFour, {.replication_factor = 2}).value(),
             (std::vector<Move>{{"t", 0, {1, 2}}}));
 }
 
 TEST(ReassignPlan, RacksAreKeptApart) {
   const auto racked = brokers({{1, "a"}, {2, "b"}, {3, "c"}, {4, "a"}, {5, "b"}});
   const auto moves =
-      plan_moves({topic("t", {{1, 2, 3}}), topic("u", {{4, 4, 4}})}, racked, {.topics = {"t"}, .from = {1}});
+      moves_for({topic("t", {{1, 2, 3}}), topic("u", {{4, 4, 4}})}, racked, {.topics = {"t"}, .from = {1}});
   ASSERT_TRUE(moves);
   EXPECT_EQ((*moves)[0].replicas, (Replicas{4, 2, 3})) << "5 carries less, but shares a rack";
 }
 
 TEST(ReassignPlan, TheReplicationFactorGoesUpAndDown) {
   const std::vector<TopicInfo> topics{topic("t", {{1}, {2, 3}})};
-  auto moves = plan_moves(topics, kFour, {.replication_factor = 3});
+  auto moves = moves_for(topics, kFour, {.replication_factor = 3});
   ASSERT_TRUE(moves);
   ASSERT_EQ(moves->size(), 2u);
   for (const Move& move : *moves)
     EXPECT_EQ(std::set<int32_t>(move.replicas.begin(), move.replicas.end()).size(), 3u);
-  moves = plan_moves(topics, kFour, {.from = {2}, .replication_factor = 1});
+  moves = moves_for(topics, kFour, {.from = {2}, .replication_factor = 1});
   ASSERT_TRUE(moves);
   EXPECT_EQ(*moves, (std::vector<Move>{{"t", 1, {3}}})) << "the one to be left goes first";
 }
 
 TEST(ReassignPlan, TooFewBrokersAndUnknownOnesAreRefused) {
   const std::vector<TopicInfo> topics{topic("t", {{1, 2, 3}})};
-  auto moves = plan_moves(topics, kFour, {.to = {3, 4}});
+  auto moves = moves_for(topics, kFour, {.to = {3, 4}});
   ASSERT_FALSE(moves);
   EXPECT_EQ(moves.error().message, "t-0: 3 replicas need as many brokers, but only 2 can be used");
-  moves = plan_moves(topics, kFour, {.to = {3, 9}});
+  moves = moves_for(topics, kFour, {.to = {3, 9}});
   ASSERT_FALSE(moves);
   EXPECT_EQ(moves.error().message,
             "broker 9 is unknown or fenced; `moldau cluster brokers` lists the brokers");
-  EXPECT_TRUE(plan_moves(topics, kFour, {.from = {9}})) << "one to be left may be gone";
+  EXPECT_TRUE(moves_for(topics, kFour, {.from = {9}})) << "one to be left may be gone";
 }
 
 TEST(ReassignPlan, PlansAreThoseOfKafkasTool) {

@@ -67,9 +67,11 @@ Result<std::vector<Reassignment>> read_reassignments(
   return out;
 }
 
-Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
-                                                            std::span<const ReassignmentWish> wishes,
-                                                            bool allow_replication_factor_change) {
+namespace {
+
+Result<std::vector<ReassignmentAnswer>> alter_in_one_request(Cluster& cluster,
+                                                             std::span<const ReassignmentWish> wishes,
+                                                             bool allow_replication_factor_change) {
   protocol::AlterPartitionReassignmentsRequest request;
   request.timeout_ms = cluster.timeout_ms();
   request.allow_replication_factor_change = allow_replication_factor_change;
@@ -82,7 +84,9 @@ Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
     request.topics[topic->second].partitions.push_back({wish.partition, wish.replicas});
     places[{wish.topic, wish.partition}] = i;
   }
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  protocol::VersionRange versions = protocol::AlterPartitionReassignmentsRequest::kVersions;
+  if (!allow_replication_factor_change) versions.first = 1;
+  TRY_ASSIGN(const auto reply, cluster.ask(request, versions));
   if (reply->error_code != 0)
     return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
   std::vector<ReassignmentAnswer> out(wishes.size(),
@@ -100,6 +104,28 @@ Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
     }
   }
   return out;
+}
+
+}  // namespace
+
+Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
+                                                            std::span<const ReassignmentWish> wishes,
+                                                            bool allow_replication_factor_change) {
+  constexpr size_t kMaxPerRequest = 5000;  // a controller writes at most 10,000 records for one request
+  std::vector<ReassignmentAnswer> all;
+  while (all.size() < wishes.size()) {
+    const auto part = wishes.subspan(all.size(), std::min(wishes.size() - all.size(), kMaxPerRequest));
+    auto answers = alter_in_one_request(cluster, part, allow_replication_factor_change);
+    if (!answers && answers.error().code == ErrorCode::kUnsupportedVersion &&
+        !allow_replication_factor_change)
+      answers = alter_in_one_request(cluster, part, true);
+    if (!answers && all.empty()) return answers;
+    if (answers)
+      all.insert(all.end(), answers->begin(), answers->end());
+    else
+      all.resize(wishes.size(), {answers.error().code, answers.error().message});
+  }
+  return all;
 }
 
 Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of,

@@ -40,7 +40,7 @@ struct ReassignmentAnswer {
   ErrorCode error = ErrorCode::kNone;
   std::string message;  // a sentence; empty without an error
 };
-// One answer a wish, in their order; wishes name each partition once.
+// One answer a wish, in their order; wishes name each partition once. Before Kafka 4.1, a change of the factor is always allowed.
 Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
                                                             std::span<const ReassignmentWish> wishes,
                                                             bool allow_replication_factor_change);

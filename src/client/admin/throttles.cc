@@ -5,7 +5,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "client/admin/assignments.h"
 #include "client/admin/configs.h"
+#include "config/value.h"
+#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
@@ -18,6 +21,7 @@ constexpr std::string_view kLeaderReplicas = "leader.replication.throttled.repli
                            kFollowerReplicas = "follower.replication.throttled.replicas",
                            kLeaderRate = "leader.replication.throttled.rate",
                            kFollowerRate = "follower.replication.throttled.rate";
+constexpr std::string_view kLogDirRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 constexpr size_t kMaxTopicsPerRequest = 1000;
 
 // Sets the key, or deletes it if there is no value.
@@ -91,19 +95,70 @@ Status alter_topic_throttles(Cluster& cluster,
   return {};
 }
 
-// A broker validates its own configuration, so fenced brokers are skipped. `only`: null for all brokers.
-Status alter_broker_rates(Cluster& cluster, const std::set<int32_t>* only,
-                          std::optional<std::string_view> rate,
-                          const std::vector<std::string_view>& keys = {kLeaderRate, kFollowerRate}) {
+// A broker validates its own configuration, so those that are down are skipped.
+Status set_rates(Cluster& cluster, const std::set<int32_t>& brokers, std::string_view rate,
+                 const std::vector<std::string_view>& keys = {kLeaderRate, kFollowerRate}) {
   TRY_ASSIGN(const auto active, cluster.metadata({}));
   for (const auto& broker : active->brokers) {
-    if (only && !only->contains(broker.node_id)) continue;
+    if (!brokers.contains(broker.node_id)) continue;
     std::vector<ThrottleRequest::AlterableConfig> changes;
     changes.reserve(keys.size());
     for (const std::string_view key : keys) changes.push_back(throttle_change(key, rate));
-    TRY(alter_broker_throttle(cluster, broker.node_id, std::move(changes)));
+    const Status altered = alter_broker_throttle(cluster, broker.node_id, std::move(changes));
+    if (!altered && altered.error().code != ErrorCode::kBrokerNotAvailable) return altered;
   }
   return {};
+}
+
+// With whether each is fenced. Before Kafka 4.0, those that are fenced cannot be listed.
+Result<std::map<int32_t, bool>> registered_brokers(Cluster& cluster) {
+  TRY_ASSIGN(const auto active, cluster.metadata({}));
+  std::map<int32_t, bool> all;
+  for (const auto& broker : active->brokers) all[broker.node_id] = false;
+  protocol::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  if (const auto reply = cluster.ask(request, {2, protocol::DescribeClusterRequest::kVersions.last}))
+    for (const auto& broker : (*reply)->brokers) all.try_emplace(broker.broker_id, true);
+  return all;
+}
+
+// Any Moldau broker deletes the rates of one that is down. INVALID_REQUEST: there are none, or it is another kind of broker.
+Status delete_rates(Cluster& cluster, const std::set<int32_t>& except,
+                    const std::vector<std::string_view>& keys) {
+  std::vector<ThrottleRequest::AlterableConfig> changes;
+  changes.reserve(keys.size());
+  for (const std::string_view key : keys) changes.push_back(throttle_change(key, std::nullopt));
+  TRY_ASSIGN(const auto registered, registered_brokers(cluster));
+  for (const auto& [id, is_fenced] : registered) {
+    if (except.contains(id)) continue;
+    if (!is_fenced) {
+      const Status deleted = alter_broker_throttle(cluster, id, changes);
+      if (deleted) continue;
+      if (deleted.error().code != ErrorCode::kBrokerNotAvailable && !is_retriable(deleted.error().code))
+        return deleted;
+    }
+    const std::string name = std::to_string(id);
+    TRY_ASSIGN(const auto reply,
+               cluster.ask(ThrottleRequest{
+                   .resources = {{static_cast<int8_t>(ConfigKind::kBroker), name, changes}}}));
+    const Status deleted = check_throttle_response(reply.message);
+    if (!deleted && deleted.error().code != ErrorCode::kInvalidRequest) return deleted;
+  }
+  return {};
+}
+
+bool lists_all(std::optional<std::string_view> list, std::string_view wanted) {
+  const auto entries = config::split_list(list.value_or(""));
+  const std::set<std::string_view> listed(entries.begin(), entries.end());
+  return list == "*" || std::ranges::all_of(config::split_list(wanted),
+                                            [&](std::string_view entry) { return listed.contains(entry); });
+}
+
+std::vector<ConfigResource> topics_of(const ThrottlePlan& plan) {
+  std::vector<ConfigResource> resources;
+  resources.reserve(plan.topics.size());
+  for (const auto& [name, replicas] : plan.topics) resources.push_back({ConfigKind::kTopic, name});
+  return resources;
 }
 
 }  // namespace
@@ -183,9 +238,8 @@ std::optional<int64_t> lowest_throttle_rate(const std::map<int32_t, ThrottleKeys
 
 Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets, int64_t rate,
                      FormerThrottles* former) {
-  TRY_ASSIGN(const auto topics, all_topics(cluster));
-  TRY_ASSIGN(const auto running, running_reassignments(cluster));
-  const ThrottlePlan plan = plan_throttles(topics, running, targets);
+  TRY_ASSIGN(const Assignments view, read_assignments(cluster));
+  const ThrottlePlan plan = plan_throttles(view.topics, view.running, targets);
   if (former) {
     std::set<BrokerId> unresponsive;
     TRY_ASSIGN(auto rates, read_throttle_rates(cluster, &plan.brokers, unresponsive));
@@ -194,11 +248,8 @@ Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets
                   fmt::format("broker {} did not respond", unresponsive.begin()->value));
     former->brokers = std::move(rates);
   }
-  TRY(alter_broker_rates(cluster, &plan.brokers, std::to_string(rate)));
-  std::vector<ConfigResource> resources;
-  resources.reserve(plan.topics.size());
-  for (const auto& [name, replicas] : plan.topics) resources.push_back({ConfigKind::kTopic, name});
-  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, resources));
+  TRY(set_rates(cluster, plan.brokers, std::to_string(rate)));
+  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, topics_of(plan)));
   if (former) former->topics = lists;
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
   for (const auto& [name, replicas] : plan.topics) {
@@ -232,19 +283,35 @@ Status restore_throttles(Cluster& cluster, const FormerThrottles& former) {
   return all ? topics : all;
 }
 
-Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>* only, std::optional<int64_t> rate) {
-  const std::string text = std::to_string(rate.value_or(0));
-  return alter_broker_rates(cluster, only, rate ? std::optional<std::string_view>(text) : std::nullopt,
-                            {"replica.alter.log.dirs.io.max.bytes.per.second"});
+Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>& brokers, int64_t rate) {
+  return set_rates(cluster, brokers, std::to_string(rate), {kLogDirRate});
+}
+
+Status remove_log_dir_throttle(Cluster& cluster) {
+  return delete_rates(cluster, {}, {kLogDirRate});
+}
+
+Status keep_throttles(Cluster& cluster, std::span<const Reassignment> own, int64_t rate) {
+  const ThrottlePlan plan = plan_throttles({}, own, {});
+  std::set<BrokerId> unresponsive;
+  TRY_ASSIGN(const auto rates, read_throttle_rates(cluster, &plan.brokers, unresponsive));
+  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, topics_of(plan)));
+  const auto is_listed = [&](const auto& topic) {
+    return lists_all(throttle_value(lists[topic.first], kFollowerReplicas), topic.second.followers);
+  };
+  if (std::ranges::none_of(rates, [](const auto& broker) { return broker.second.empty(); }) &&
+      std::ranges::all_of(plan.topics, is_listed))
+    return {};
+  return set_throttles(cluster, {}, rate);
 }
 
 Result<bool> remove_throttles(Cluster& cluster) {
-  TRY_ASSIGN(const auto running, running_reassignments(cluster));
-  if (!running.empty()) return false;
-  TRY_ASSIGN(const auto topics, all_topics(cluster));
+  TRY_ASSIGN(const Assignments view,
+             current_assignments(cluster));  // so the broker also knows the newest lists
+  const ThrottlePlan used = plan_throttles(view.topics, view.running, {});
   std::vector<ConfigResource> resources;
-  resources.reserve(topics.size());
-  for (const TopicInfo& topic : topics) resources.push_back({ConfigKind::kTopic, topic.name});
+  for (const TopicInfo& topic : view.topics)
+    if (!used.topics.contains(topic.name)) resources.push_back({ConfigKind::kTopic, topic.name});
   TRY_ASSIGN(const auto lists, read_throttled_replicas(cluster, resources));
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
   for (const auto& [name, keys] : lists) {
@@ -254,8 +321,8 @@ Result<bool> remove_throttles(Cluster& cluster) {
     if (!change.configs.empty()) changes.push_back(std::move(change));
   }
   TRY(alter_topic_throttles(cluster, changes));
-  TRY(alter_broker_rates(cluster, nullptr, std::nullopt));
-  return true;
+  TRY(delete_rates(cluster, used.brokers, {kLeaderRate, kFollowerRate}));
+  return view.running.empty();
 }
 
 }  // namespace moldau::client

@@ -45,13 +45,18 @@ Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets
 // Undoes set_throttles(). Continues after a failure, and returns the first one.
 Status restore_throttles(Cluster& cluster, const FormerThrottles& former);
 
-// The rate of moves between log directories. `only`: null for all active brokers. Without a rate, the key is deleted.
-Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>* only, std::optional<int64_t> rate);
+// The rate of moves between log directories.
+Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>& brokers, int64_t rate);
+Status remove_log_dir_throttle(Cluster& cluster);
 
-// Deletes the rates of all active brokers and the replica lists of all topics, except the list "*", which no tool sets.
-// false: reassignments are running, so nothing was deleted.
+// For a command that waits for its moves: sets the throttle again if some of it is missing. Another command may have removed
+// it just before these moves started, or a broker was down.
+Status keep_throttles(Cluster& cluster, std::span<const Reassignment> own, int64_t rate);
+
+// Deletes the rates and the replica lists that no running reassignment uses, except the list "*", which no tool sets. That
+// includes the rates of brokers that are down, except in a cluster of Apache Kafka. false: reassignments are running.
 Result<bool> remove_throttles(Cluster& cluster);
 inline constexpr std::string_view kThrottleRemains =
-    "other reassignments are running, so the throttle stays; `moldau reassign wait` removes it after them";
+    "reassignments are still running, so their throttle stays; `moldau reassign wait` removes it after them";
 
 }  // namespace moldau::client

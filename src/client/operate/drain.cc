@@ -3,42 +3,52 @@
 #include <fmt/format.h>
 
 #include "client/admin/throttles.h"
+#include "client/operate/survey.h"
 #include "protocol/messages/unregister_broker.h"
 
 namespace moldau::client {
 
-Result<DrainStep> settled_drain_step(int32_t broker,
-                                     const std::function<Result<health::ClusterState>()>& survey) {
-  for (std::optional<Result<DrainStep>> previous;;) {
-    TRY_ASSIGN(const health::ClusterState state, survey());
-    Result<DrainStep> step = next_drain_step(state, broker);
-    if (step && step->moves.empty()) return step;
-    if (previous && previous->has_value() == step.has_value() && (!step || (*previous)->moves == step->moves))
+Result<DrainStep> find_drain_step(Cluster& cluster, int32_t broker, bool have_replicas_returned) {
+  const auto is_slow = [](const auto& entry) {
+    return entry.second.condition != health::BrokerCondition::kUp &&
+           entry.second.condition != health::BrokerCondition::kFenced;
+  };
+  for (Retry retry(cluster);;) {
+    TRY_ASSIGN(const health::ClusterState state, survey_cluster(cluster));
+    // Two drains that begin together see no sign of each other but the exclusion, and then each other's replicas arrive.
+    const std::set<int32_t> excluded = excluded_brokers(cluster);
+    Result<DrainStep> step =
+        next_drain_step(state, broker, have_replicas_returned ? excluded : drained_brokers(state, excluded));
+    if (step || std::ranges::none_of(state.brokers, is_slow) ||
+        !retry.again(ErrorCode::kRequestTimedOut, "all brokers to respond"))
       return step;
-    previous = std::move(step);
   }
 }
 
-Status start_drain_moves(Cluster& cluster, const std::vector<Move>& moves, int64_t throttle) {
-  std::vector<ReassignmentWish> targets;
-  targets.reserve(moves.size());
-  for (const Move& move : moves) targets.push_back({move.topic, move.partition, move.replicas});
+Result<std::vector<Move>> start_drain_moves(Cluster& cluster, const std::vector<Move>& moves,
+                                            int64_t throttle) {
+  const std::vector<ReassignmentWish> targets = wishes_of(moves);
   if (throttle != 0) TRY(set_throttles(cluster, targets, throttle));
-  TRY_ASSIGN(const auto results, alter_reassignments(cluster, targets, true));
-  for (const ReassignmentAnswer& result : results)
-    if (result.error != ErrorCode::kNone &&
-        result.error != ErrorCode::kUnknownTopicOrPartition)  // deleted meanwhile
-      return fail(ErrorCode::kInvalidReplicaAssignment, result.message + " (moves that have started go on)");
-  return {};
+  TRY_ASSIGN(const auto results, alter_reassignments(cluster, targets, false));
+  std::vector<Move> started;
+  for (size_t i = 0; i < moves.size(); ++i) {
+    const ErrorCode error = results[i].error;
+    if (error == ErrorCode::kNone)
+      started.push_back(moves[i]);
+    else if (error != ErrorCode::kUnknownTopicOrPartition && error != ErrorCode::kInvalidReplicationFactor)
+      return fail(ErrorCode::kInvalidReplicaAssignment,
+                  results[i].message + " (moves that have started go on)");
+  }
+  return started;
 }
 
-Status unregister_drained(Cluster& cluster, int32_t broker, const Warn& warn) {
+Status unregister_drained(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn) {
   TRY_ASSIGN(const auto reply, cluster.ask(protocol::UnregisterBrokerRequest{.broker_id = broker}));
   const auto error = static_cast<ErrorCode>(reply->error_code);
   if (error != ErrorCode::kNone && error != ErrorCode::kBrokerIdNotRegistered)
     return std::unexpected(
         answer_error(fmt::format("broker {}", broker), reply->error_code, reply->error_message));
-  end_healing_exclusion(cluster, broker, warn);
+  forget_broker(cluster, broker, is_voter, warn);
   return {};
 }
 

@@ -1,17 +1,17 @@
 // Finds and performs the steps of a broker's decommissioning (drain_step.h), for the command and the console.
 #pragma once
+#include "client/operate/broker_settings.h"
 #include "client/operate/drain_step.h"
-#include "client/operate/healing_exclusion.h"
 
 namespace moldau::client {
 
-// A reassignment that completes during a survey can show its old and new replicas together. A plan made from that would
-// raise the replication factor, or fail for lack of brokers. So two surveys in a row must agree on new moves and on errors.
-Result<DrainStep> settled_drain_step(int32_t broker,
-                                     const std::function<Result<health::ClusterState>()>& survey);
+// Surveys the cluster. A broker that is only slow to respond is no reason to fail, so then it tries again until the timeout.
+Result<DrainStep> find_drain_step(Cluster& cluster, int32_t broker, bool have_replicas_returned = false);
 
-// `throttle` is in bytes per second; 0: none.
-Status start_drain_moves(Cluster& cluster, const std::vector<Move>& moves, int64_t throttle);
-Status unregister_drained(Cluster& cluster, int32_t broker, const Warn& warn);
+// `throttle` is in bytes per second; 0: none. Returns the moves that have started. The others were planned for a partition
+// that has been deleted or has got another replication factor since.
+Result<std::vector<Move>> start_drain_moves(Cluster& cluster, const std::vector<Move>& moves,
+                                            int64_t throttle);
+Status unregister_drained(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn);
 
 }  // namespace moldau::client

@@ -27,8 +27,13 @@ struct DrainStep {
   bool excludes_from_healing = true;
 };
 
-// Replicas go only to brokers that are up. INVALID_REPLICATION_FACTOR: there are too few of them.
+// Replicas go only to brokers that are up, and to `spare` ones only if they must.
+// INVALID_REPLICATION_FACTOR: there are too few of them.
 // LEADER_NOT_AVAILABLE: a partition has no leader, and an unclean election could replace its data with an empty log.
-Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker);
+Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker,
+                                  const std::set<int32_t>& spare = {});
+
+// Those of the `excluded` brokers that are empty or are losing replicas. Others may have been put to use again.
+std::set<int32_t> drained_brokers(const health::ClusterState& state, const std::set<int32_t>& excluded);
 
 }  // namespace moldau::client

@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <tuple>
-
+#include "client/admin/assignments.h"
 #include "client/admin/configs.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
@@ -13,7 +12,6 @@
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/describe_topic_partitions.h"
-#include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::client {
 namespace {
@@ -76,7 +74,6 @@ class StateReader {
     TRY(read_brokers());
     TRY(read_partitions());
     if (has_authorizer()) TRY(refuse_hidden_topics());
-    TRY(read_reassignments());
     TRY(read_min_isr());
     read_eligible_replicas();
     return std::move(state_);
@@ -109,18 +106,18 @@ class StateReader {
   }
 
   Status read_partitions() {
-    protocol::MetadataRequest request;
-    request.topics.reset();
-    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
-    if (reply->error_code != 0) return std::unexpected(answer_error("metadata", reply->error_code));
-    for (const auto& topic : reply->topics)
-      for (const auto& p : topic.partitions) {
-        state_.partitions.push_back({std::string(topic.name.value_or("")), p.partition_index, p.leader_id,
-                                     p.replica_nodes, p.isr_nodes});
-        state_.partitions.back().offline = p.offline_replicas;
+    TRY_ASSIGN(const Assignments view, read_assignments(cluster_, broker_));
+    for (const TopicInfo& topic : view.topics)
+      for (const PartitionInfo& p : topic.partitions) {
+        state_.partitions.push_back({topic.name, p.index, p.leader.value, p.replicas, p.isr});
+        state_.partitions.back().offline = p.offline;
       }
-    std::ranges::sort(state_.partitions, {},
-                      [](const health::SurveyedPartition& p) { return std::tie(p.topic, p.index); });
+    for (const Reassignment& running : view.running) {
+      const auto p = std::ranges::lower_bound(partitions_of(running.topic), running.partition, {},
+                                              &health::SurveyedPartition::index);
+      p->adding = running.adding;
+      p->removing = running.removing;
+    }
     return {};
   }
 
@@ -170,26 +167,6 @@ class StateReader {
         fmt::format("not authorized to describe {} of the cluster's topics; this command needs Describe "
                     "and DescribeConfigs on all topics",
                     hidden));
-  }
-
-  Status read_reassignments() {
-    protocol::ListPartitionReassignmentsRequest request;
-    request.timeout_ms = cluster_.timeout_ms();
-    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
-    if (reply->error_code != 0)
-      return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
-    for (const auto& topic : reply->topics) {
-      const auto partitions = partitions_of(topic.name);
-      for (const auto& running : topic.partitions) {
-        const auto p = std::ranges::lower_bound(partitions, running.partition_index, {},
-                                                &health::SurveyedPartition::index);
-        if (p == partitions.end() || p->index != running.partition_index) continue;
-        p->replicas = running.replicas;
-        p->adding = running.adding_replicas;
-        p->removing = running.removing_replicas;
-      }
-    }
-    return {};
   }
 
   Status read_min_isr() {

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "client/admin/reassign_plan.h"
+#include "client/admin/assignments.h"
+#include "client/admin/load_plan.h"
 #include "client/admin/throttles.h"
 #include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
@@ -76,18 +77,6 @@ Result<client::MoveWish> parse_plan_request(const Fields& body) {
   return wish;
 }
 
-// Cluster::brokers() also has those that were fenced since an earlier request.
-Result<std::vector<client::Broker>> brokers_to_plan_with(client::Cluster& cluster,
-                                                         const std::set<int32_t>& named) {
-  TRY_ASSIGN(const auto reply, cluster.metadata({}));
-  std::vector<client::Broker> brokers;
-  for (const auto& broker : reply->brokers) brokers.push_back(cluster.brokers().at(BrokerId(broker.node_id)));
-  for (const int32_t id : named)
-    if (std::ranges::find(brokers, BrokerId(id), &client::Broker::id) == brokers.end())
-      return invalid_request(fmt::format("Broker {} is unknown or fenced.", id));
-  return brokers;
-}
-
 // After these errors, the controller may still have received the request.
 bool may_have_started(ErrorCode error) {
   return error == ErrorCode::kRequestTimedOut || error == ErrorCode::kBrokerNotAvailable ||
@@ -127,31 +116,27 @@ Result<json::Object> plan_reassignments(const Call& call) {
   TRY_ASSIGN(const Fields body,
              Fields::of(call.body, {"topics", "brokers", "replication_factor", "balance"}));
   TRY_ASSIGN(client::MoveWish wish, parse_plan_request(body));
-  TRY_ASSIGN(const bool balance, body.flag("balance"));
-  TRY_ASSIGN(const auto running, running_reassignments_briefly(call.cluster));
-  TRY_ASSIGN(const auto topics, client::all_topics(call.cluster));  // also for the load of the brokers
+  TRY_ASSIGN(wish.goal.counts, body.flag("balance"));
+  TRY(running_reassignments_briefly(call.cluster));  // fails early if no controller responds
+  client::LoadSamples sizes;
+  if (wish.goal.counts) sizes.now = client::read_replica_usage(call.cluster, call.cluster.short_timeout());
+  TRY_ASSIGN(const client::Assignments view, client::current_assignments(call.cluster));
+  const std::vector<client::TopicInfo>& topics = view.topics;
   for (const std::string& name : wish.topics)
     if (!std::ranges::binary_search(topics, name, {}, &client::TopicInfo::name))
       return fail(ErrorCode::kUnknownTopicOrPartition,
                   fmt::format("The topic \"{}\" does not exist, or you may not describe it.", name));
-  TRY_ASSIGN(const auto brokers, brokers_to_plan_with(call.cluster, wish.to));
+  for (const int32_t id : wish.to)
+    if (std::ranges::find(view.brokers, BrokerId(id), &client::Broker::id) == view.brokers.end())
+      return invalid_request(fmt::format("Broker {} is unknown or fenced.", id));
+  // No partition is pinned, because each replica outside `wish.to` moves.
   if (wish.to.empty())
-    for (const client::Broker& broker : brokers) wish.to.insert(broker.id.value);
-
-  std::vector<client::TopicInfo> targets = topics;
-  client::apply_targets(running, targets);
-  std::vector<client::Move> moves;
-  if (balance) {
-    // No partition is pinned, because each replica outside `wish.to` moves.
-    TRY_ASSIGN(client::BalancedPlan plan, client::plan_balanced_moves(targets, brokers, wish));
-    moves = std::move(plan.moves);
-  } else {
-    TRY_ASSIGN(moves, client::plan_moves(targets, brokers, wish));
-  }
+    for (const client::Broker& broker : view.brokers) wish.to.insert(broker.id.value);
+  TRY_ASSIGN(const client::MovePlan plan, client::plan_moves(view.targets(), view.brokers, wish, &sizes));
   Warnings warnings;
-  if (!running.empty()) warnings.add("Reassignments are running. The plan starts from their targets.");
+  if (!view.running.empty()) warnings.add("Reassignments are running. The plan starts from their targets.");
   json::Array rows;
-  for (const client::Move& move : moves)
+  for (const client::Move& move : plan.moves)
     rows.push_back(json::Object{
         {"topic", move.topic},
         {"partition", move.partition},
@@ -198,7 +183,9 @@ Result<json::Object> remove_throttle(const Call& call) {
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("Broker {} did not respond, so the throttle was not removed.",
                             unresponsive.begin()->value));
-  TRY_ASSIGN(const bool removed, client::remove_throttles(call.cluster));
+  TRY_ASSIGN(const auto running, client::running_reassignments(call.cluster));
+  TRY_ASSIGN(const bool removed,
+             running.empty() ? client::remove_throttles(call.cluster) : Result<bool>(false));
   if (!removed)
     return fail(
         ErrorCode::kReassignmentInProgress,

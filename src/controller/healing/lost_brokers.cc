@@ -44,7 +44,7 @@ std::optional<Move> replacement(const Pass& pass, const TopicPartition& which) {
   bool found = false;
   for (size_t place = 0; place < move.target.size(); ++place) {
     if (move.target[place] != move.original[place] || !survey.broker(move.original[place]).lost) continue;
-    const auto chosen = survey.loads().choose(move.target, place, [&](int32_t id) -> std::optional<int> {
+    const auto chosen = survey.choose(which, move.target, place, [&](int32_t id) -> std::optional<int> {
       if (!survey.broker(id).accepts || replicas.contains(BrokerId(id))) return std::nullopt;
       const Space space = survey.space_with(id, which);
       if (space > Space::kFilling) return std::nullopt;

@@ -5,14 +5,12 @@
 
 #include "controller/configs/topic_configs.h"
 #include "controller/healing/pass.h"
-#include "metadata/balance/balance.h"
-#include "metadata/balance/load_balance.h"
+#include "metadata/balance/planner.h"
 
 namespace moldau::healing {
 namespace {
 
 constexpr int64_t kReliefMarginPercent = 5;
-constexpr size_t kMaxBalanceSample = 2000;  // partitions; it bounds the time that the balancer takes
 
 // With fewer replicas than min.insync.replicas, an older leader would refuse acks=all until the added replica is in sync.
 size_t min_replicas_to_move(const Pass& pass, const TopicImage& topic) {
@@ -61,7 +59,7 @@ bool move_off_disk(Pass& pass, const TopicPartition& which, int32_t from) {
   const auto replicas = p->replicas.raw();
   if (std::ranges::any_of(replicas, [&](int32_t id) { return pass.survey.broker(id).lost; })) return false;
   const auto place = static_cast<size_t>(std::ranges::find(replicas, from) - replicas.begin());
-  const auto to = pass.survey.loads().choose(replicas, place, [&](int32_t id) -> std::optional<int> {
+  const auto to = pass.survey.choose(which, replicas, place, [&](int32_t id) -> std::optional<int> {
     if (pass.survey.broker(id).disks.empty() || !can_take(pass, which, replicas, place, id))
       return std::nullopt;
     return pass.survey.shares_rack(replicas, place, id) ? 1 : 0;
@@ -97,45 +95,56 @@ std::optional<size_t> crowded_place(const Survey& survey, std::span<const int32_
     const SurveyedBroker& broker = survey.broker(replicas[place]);
     if (broker.rack.empty() || broker.excluded || !survey.shares_rack(replicas, place, replicas[place]))
       continue;
-    if (!found || survey.loads().replicas_of(replicas[place]) >= survey.loads().replicas_of(replicas[*found]))
-      found = place;
+    if (!found || survey.totals().gap(replicas[place], replicas[*found]).replicas >= 0) found = place;
   }
   return found;
 }
 
-// An order that mixes the topics, so that each gives about the same share.
-uint64_t shuffled(const TopicPartition& which) {
-  return (which.topic_id.low + static_cast<uint64_t>(which.partition.value)) * 0x9e3779b97f4a7c15U;
+// The partitions that healing gives to the planner.
+class PlannedPartitions {
+ public:
+  // The partitions of one topic must be added in a row.
+  void add(const TopicPartition& which, const PartitionRegistration& p, double bytes, bool pinned) {
+    const bool is_new_topic = !names.empty() && names.back().topic_id != which.topic_id;
+    const size_t topic = (placed.empty() ? 0 : placed.back().topic) + (is_new_topic ? 1 : 0);
+    names.push_back(which);
+    placed.push_back(
+        {.topic = topic, .holders = target_of(p).to_vector(), .load = {bytes}, .pinned = pinned});
+  }
+
+  std::vector<TopicPartition> names;
+  std::vector<PlacedPartition> placed;
+};
+
+// Only a part of the plan starts, so each move must be an improvement by itself.
+void start_if_it_fills(Pass& pass, const TopicPartition& which, const PlacedPartition& planned) {
+  for (size_t place = 0; place < planned.holders.size(); ++place) {
+    const int32_t from = planned.holders[place], to = planned.replicas[place];
+    if (from == to) continue;
+    const int32_t in_topic = pass.survey.counts_of(which.topic_id).gap(from, to).replicas;
+    const bool improves = in_topic > 1 || (in_topic == 1 && pass.survey.totals().gap(from, to).replicas > 1);
+    if (improves && can_take(pass, which, planned.holders, place, to))
+      return move_replica(pass, Reason::kNewBroker, which, place, to);
+  }
 }
 
-void move_to_new_brokers(Pass& pass, std::span<const TopicPartition> sample,
+void move_to_new_brokers(Pass& pass, const std::set<TopicPartition>& movable,
                          const std::set<int32_t>& receivers) {
-  const BrokerLoads& loads = pass.survey.loads();
-  BrokerRacks racks;
-  std::map<int32_t, int64_t> counts;
-  for (const auto& [id, broker] : pass.survey.brokers()) {
-    if (broker.down || broker.excluded) continue;
-    racks[id] = broker.rack;
-    counts[id] = loads.replicas_of(id);
-  }
-  std::vector<BalancedPartition> partitions;
-  partitions.reserve(sample.size());
-  for (const TopicPartition& which : sample)
-    partitions.push_back({which.topic_id.low, pass.partition(which).replicas.to_vector()});
-  partitions = balance_toward(std::move(partitions), racks, std::move(counts), receivers);
-  for (size_t i = 0; i < sample.size(); ++i) {
-    const ReplicaList& now = pass.partition(sample[i]).replicas;
-    for (size_t place = 0; place < now.size(); ++place) {
-      const int32_t to = partitions[i].replicas[place];
-      // Only a part of the balancer's plan starts, so each move must be an improvement by itself.
-      if (now.contains(BrokerId(to)) || loads.replicas_of(now[place].value) < loads.replicas_of(to) + 2 ||
-          !can_take(pass, sample[i], now.raw(), place, to))
-        continue;
-      move_replica(pass, Reason::kNewBroker, sample[i], place, to);
-      if (!pass.has_free_slot()) return;
-      break;
-    }
-  }
+  constexpr int64_t kMaxTrials = 10'000'000;  // the control lane waits for them
+  PlacementBrokers brokers;
+  for (const auto& [id, broker] : pass.survey.brokers())
+    if (!broker.down && !broker.excluded)
+      brokers[id] = {broker.rack, receivers.contains(id) ? BrokerRole::kReceives : BrokerRole::kGives};
+  PlannedPartitions all;
+  pass.view.image.topics().for_each([&](const Uuid& id, const TopicImage& topic) {
+    topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
+      all.add({id, index}, p, pass.survey.size_of({id, index}), !movable.contains({id, index}));
+    });
+  });
+  if (!plan_placement(all.placed, brokers, {.counts = true, .reorders = false, .max_trials = kMaxTrials}))
+    return;
+  for (size_t i = 0; i < all.placed.size() && pass.has_free_slot(); ++i)
+    start_if_it_fills(pass, all.names[i], all.placed[i]);
 }
 
 using BrokerSizes = std::map<int32_t, double>;
@@ -155,7 +164,7 @@ BrokerSizes reported_sizes(Pass& pass) {
 }
 
 // Only a part of the plan starts, and a move may be cancelled, so each must be an improvement by itself.
-void start_if_it_evens(Pass& pass, const TopicPartition& which, const LoadedPartition& planned,
+void start_if_it_evens(Pass& pass, const TopicPartition& which, const PlacedPartition& planned,
                        BrokerSizes& sizes) {
   for (size_t place = 0; place < planned.holders.size(); ++place) {
     const int32_t from = planned.holders[place], to = planned.replicas[place];
@@ -210,7 +219,7 @@ void spread_over_racks(Pass& pass) {
     if (std::ranges::none_of(racks, [&](const auto& rack) { return adds_rack(rack.second); }) ||
         !is_ready(pass, which))
       return;
-    const auto to = survey.loads().choose(replicas, *place, [&](int32_t id) {
+    const auto to = survey.choose(which, replicas, *place, [&](int32_t id) {
       return adds_rack(id) && can_take(pass, which, replicas, *place, id) ? std::optional(0) : std::nullopt;
     });
     if (!to) {
@@ -238,18 +247,16 @@ void fill_new_brokers(Pass& pass) {
                       id));
   }
   if (receivers.empty() || !pass.has_free_slot()) return;
-  std::vector<TopicPartition> sample;
+  std::set<TopicPartition> movable;
   bool saw_all = true;
   for_each_movable(pass, [&](const TopicPartition& which, const PartitionRegistration& p) {
     if (std::ranges::all_of(receivers, [&](int32_t id) { return p.replicas.contains(BrokerId(id)); })) return;
     if (p.isr.size() == p.replicas.size() && is_ready(pass, which))
-      sample.push_back(which);
+      movable.insert(which);
     else
       saw_all = false;
   });
-  const size_t size = std::min(sample.size(), kMaxBalanceSample);
-  std::ranges::partial_sort(sample, sample.begin() + static_cast<std::ptrdiff_t>(size), {}, shuffled);
-  move_to_new_brokers(pass, std::span(sample).first(size), receivers);
+  if (!movable.empty()) move_to_new_brokers(pass, movable, receivers);
   if (saw_all && pass.journal.moves.empty() && pass.plan.records.empty())
     pass.journal.established.merge(receivers);
 }
@@ -267,24 +274,23 @@ void even_out_sizes(Pass& pass) {
   if (sizes.empty()) return;
   const auto [least, most] = std::ranges::minmax_element(sizes, {}, &BrokerSizes::value_type::second);
   if (most->second - least->second < static_cast<double>(pass.settings.balance_min_bytes)) return;
-  std::map<int32_t, LoadedBroker> brokers;
+  PlacementBrokers brokers;
   for (const auto& [id, bytes] : sizes)
-    brokers[id] = {pass.survey.broker(id).rack, pass.survey.room(id), bytes};
-  std::vector<TopicPartition> sample;
-  std::vector<LoadedPartition> partitions;
+    brokers[id] = {pass.survey.broker(id).rack, BrokerRole::kReceives, pass.survey.room(id), bytes};
+  PlannedPartitions sample;
   for_each_movable(pass, [&](const TopicPartition& which, const PartitionRegistration& p) {
     const auto rest = pass.memory.size_rests.find(which);
     if (rest != pass.memory.size_rests.end() && !pass.deadlines.has_passed(rest->second.until)) return;
     const double bytes = pass.survey.size_of(which);
     if (bytes <= 0 || p.isr.size() < p.replicas.size() || !is_ready(pass, which)) return;
-    sample.push_back(which);
-    partitions.push_back({p.replicas.to_vector(), p.replicas.to_vector(), {bytes}});
+    sample.add(which, p, bytes, false);
     for (const int32_t id : p.replicas.raw())
       if (brokers.contains(id)) brokers[id].other_bytes -= bytes;
   });
-  balance_load(partitions, brokers, {.size = true, .max_trials = kMaxTrials});
-  for (size_t i = 0; i < sample.size() && pass.has_free_slot(); ++i)
-    start_if_it_evens(pass, sample[i], partitions[i], sizes);
+  const PlacementGoal goal{.size = true, .reorders = false, .negligible_bytes = 0, .max_trials = kMaxTrials};
+  if (!plan_placement(sample.placed, brokers, goal)) return;
+  for (size_t i = 0; i < sample.placed.size() && pass.has_free_slot(); ++i)
+    start_if_it_evens(pass, sample.names[i], sample.placed[i], sizes);
 }
 
 }  // namespace moldau::healing

@@ -37,9 +37,15 @@ double bytes_above(const Disk& disk, int64_t percent) {
          static_cast<double>(disk.usable_bytes);
 }
 
+ReplicaList target_of(const PartitionRegistration& partition) {
+  if (!partition.is_reassigning()) return partition.replicas;
+  return partition.replicas.where(
+      [&](int32_t id) { return !partition.removing_replicas.contains(BrokerId(id)); });
+}
+
 Survey::Survey(const ControllerView& view, const Settings& settings, const Journal& journal,
                const Memory& memory, Deadlines& deadlines)
-    : disk_percent_(settings.disk_percent) {
+    : image_(view.image), disk_percent_(settings.disk_percent) {
   view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& registration) {
     SurveyedBroker& broker = brokers_[id.value];
     broker.rack = registration.rack.value_or("");
@@ -56,7 +62,6 @@ Survey::Survey(const ControllerView& view, const Settings& settings, const Journ
         size = std::max(size, replica.size_bytes);
       }
     }
-    loads_.add_broker(id.value);
   });
   view.image.topics().for_each([&](const Uuid& id, const TopicImage& topic) {
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
@@ -85,12 +90,19 @@ void Survey::count(const Journal& journal, const TopicPartition& which,
     else
       brokers_[id].has_replicas = true;
   }
-  if (!partition.is_reassigning()) return loads_.count(partition.replicas.raw(), 1);
-  const ReplicaList target = partition.replicas.where(
-      [&](int32_t id) { return !partition.removing_replicas.contains(BrokerId(id)); });
-  loads_.count(target.raw(), 1);
+  totals_.add(target_of(partition).raw(), 1);
+  if (!partition.is_reassigning()) return;
   const auto own = journal.moves.find(which);
   if (own == journal.moves.end() || !own->second.is_running(partition)) user_moves_.push_back(which);
+}
+
+const ReplicaCounts& Survey::counts_of(const Uuid& topic) const {
+  const auto [at, is_new] = topics_.try_emplace(topic);
+  ReplicaCounts& counts = at->second;
+  if (is_new)
+    image_.topic(topic)->partitions.for_each(
+        [&](PartitionId /*index*/, const PartitionRegistration& p) { counts.add(target_of(p).raw(), 1); });
+  return counts;
 }
 
 double Survey::size_of(const TopicPartition& which) const {
@@ -129,8 +141,11 @@ bool Survey::shares_rack(std::span<const int32_t> replicas, size_t place, int32_
 
 void Survey::note_target(const TopicPartition& which, std::span<const int32_t> before,
                          std::span<const int32_t> after) {
-  loads_.count(before, -1);
-  loads_.count(after, 1);
+  counts_of(which.topic_id);
+  for (ReplicaCounts* counts : {&totals_, &topics_.at(which.topic_id)}) {
+    counts->add(before, -1);
+    counts->add(after, 1);
+  }
   for (size_t i = 0; i < after.size(); ++i)
     if (after[i] != before[i]) brokers_.at(after[i]).incoming_bytes += size_of(which);
 }

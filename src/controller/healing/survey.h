@@ -1,6 +1,7 @@
 // Survey: the condition, load and disk space of each broker, for one pass. It visits every partition once.
 #pragma once
 #include <map>
+#include <ranges>
 #include <span>
 #include <string>
 #include <vector>
@@ -9,7 +10,7 @@
 #include "controller/healing/memory.h"
 #include "controller/healing/settings.h"
 #include "controller/state/controller_view.h"
-#include "metadata/balance/broker_loads.h"
+#include "metadata/balance/replica_counts.h"
 
 namespace moldau::healing {
 
@@ -39,6 +40,9 @@ enum class Space : uint8_t {
 // How many bytes the disk has above this usage; negative if it is below.
 double bytes_above(const Disk& disk, int64_t percent);
 
+// The replicas once a running reassignment is complete.
+ReplicaList target_of(const PartitionRegistration& partition);
+
 class Survey {
  public:
   Survey(const ControllerView& view, const Settings& settings, const Journal& journal, const Memory& memory,
@@ -47,7 +51,18 @@ class Survey {
   // The registered brokers, and all others that have a replica.
   const std::map<int32_t, SurveyedBroker>& brokers() const { return brokers_; }
   const SurveyedBroker& broker(int32_t id) const { return brokers_.at(id); }
-  const BrokerLoads& loads() const { return loads_; }  // once all reassignments are complete
+  // Once all reassignments are complete.
+  const ReplicaCounts& totals() const { return totals_; }
+  const ReplicaCounts& counts_of(const Uuid& topic) const;
+  // The planner's choice for one position of a partition. `penalty_of(id)` is an int, or nullopt for a broker to leave out.
+  template <class Penalty>
+  std::optional<int32_t> choose(const TopicPartition& which, std::span<const int32_t> replicas, size_t place,
+                                const Penalty& penalty_of) const {
+    return choose_broker(
+        std::views::keys(brokers_), counts_of(which.topic_id), totals_, replicas, place, [&](int32_t id) {
+          return penalty_of(id).transform([](int penalty) { return BrokerPenalty{penalty}; });
+        });
+  }
   const std::vector<TopicPartition>& user_moves() const { return user_moves_; }
 
   // Of the broker's fullest disk, because the broker chooses the directory.
@@ -69,9 +84,11 @@ class Survey {
  private:
   void count(const Journal& journal, const TopicPartition& which, const PartitionRegistration& partition);
 
+  const ClusterImage& image_;
   int64_t disk_percent_;
   std::map<int32_t, SurveyedBroker> brokers_;
-  BrokerLoads loads_;
+  ReplicaCounts totals_;
+  mutable std::map<Uuid, ReplicaCounts> topics_;  // counted on first use: most passes need none
   std::vector<TopicPartition> user_moves_;
   std::map<TopicPartition, int64_t> sizes_;  // brokers report only their largest replicas
 };

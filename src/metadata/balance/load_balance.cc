@@ -13,9 +13,9 @@ class LoadBalancer {
   LoadBalancer(LoadModel& model, int64_t max_trials) : model_(model), trials_left_(max_trials) {}
 
   // The largest first, each on the lightest broker. Returns a partition that fits nowhere.
-  const LoadedPartition* place_new_replicas() {
-    std::vector<std::pair<LoadedPartition*, size_t>> added;
-    for (LoadedPartition* p : model_.movable()) {
+  const PlacedPartition* place_new_replicas() {
+    std::vector<std::pair<PlacedPartition*, size_t>> added;
+    for (PlacedPartition* p : model_.movable()) {
       for (size_t place = 0; place < p->replicas.size(); ++place) {
         if (std::ranges::count(p->holders, p->replicas[place]) > 0) continue;
         added.emplace_back(p, place);
@@ -41,15 +41,16 @@ class LoadBalancer {
 
   void run() {
     do {
-      while (move_leaders()) continue;
-    } while (copy_replicas(LoadModel::kSize) || copy_replicas(LoadModel::kTraffic));
+      while (topics_first([this] { return move_leaders(); })) continue;
+    } while (topics_first(
+        [this] { return copy_replicas(LoadModel::kSize) || copy_replicas(LoadModel::kTraffic); }));
   }
 
  private:
   using Node = LoadModel::Node;
   using Load = LoadModel::Load;
   struct Offer {
-    LoadedPartition* partition;
+    PlacedPartition* partition;
     Load weight;
   };
   using Offers = std::vector<Offer>;
@@ -60,6 +61,15 @@ class LoadBalancer {
     kOvershoots,  // one replica that is heavier than needed
     kSwaps,
   };
+
+  // TopicsFirst
+  template <class Round>
+  bool topics_first(const Round& round) {
+    return std::ranges::any_of(std::array{true, false}, [&](bool keeps_topics_even) {
+      model_.keep_topics_even(keeps_topics_even);
+      return round();
+    });
+  }
 
   static double deviation(double load) { return std::abs(load - 1); }
 
@@ -72,9 +82,9 @@ class LoadBalancer {
   }
 
   bool is_even(size_t measure) const {
-    return !model_.weighs(measure) || std::ranges::all_of(model_.nodes(), [&](const Node& node) {
-      return deviation(node.load[measure]) <= kLoadTolerance;
-    });
+    return model_.differs_little(measure) || std::ranges::all_of(model_.nodes(), [&](const Node& node) {
+             return deviation(node.load[measure]) <= kLoadTolerance;
+           });
   }
 
   // Brokers that cannot reach the tolerance together, as in a small rack, stay as they are once they are close.
@@ -95,7 +105,7 @@ class LoadBalancer {
     constexpr size_t kTraffic = LoadModel::kTraffic;
     if (is_even(kTraffic) || trials_left_ <= 0) return false;
     Offers offers;
-    for (LoadedPartition* p : model_.movable()) {
+    for (PlacedPartition* p : model_.movable()) {
       const double extra =
           model_.weight(*p, p->replicas.front())[kTraffic] - model_.weight(*p, p->replicas.back())[kTraffic];
       if (extra > 0) offers.push_back({p, {0, extra}});
@@ -108,7 +118,8 @@ class LoadBalancer {
       const Node& from = model_.node(p->replicas.front());
       const Node& to = model_.node(
           std::ranges::min(p->replicas, {}, [this](int32_t id) { return model_.node(id).load[kTraffic]; }));
-      if (from.load[kTraffic] - to.load[kTraffic] <= kLoadTolerance / 2 || !improves(from, to, weight))
+      if (from.load[kTraffic] - to.load[kTraffic] <= kLoadTolerance / 2 || !improves(from, to, weight) ||
+          !model_.can_lead(*p, to))
         continue;
       model_.lead(*p, to);
       moved = true;
@@ -141,7 +152,7 @@ class LoadBalancer {
   // The largest first; for traffic, those with the most of it for each byte.
   Offers offers_of(Node& node) {
     Offers offers;
-    for (LoadedPartition* p : LoadModel::partitions_of(node))
+    for (PlacedPartition* p : LoadModel::partitions_of(node))
       offers.push_back({p, model_.weight(*p, node.id)});
     trials_left_ -= kTrialsPerSortedOffer * std::ssize(offers);
     std::ranges::stable_sort(offers, std::greater(), [this](const Offer& offer) {
@@ -180,7 +191,7 @@ class LoadBalancer {
 
   // Moves nothing if all that fit are negligible together, as the idle partitions beside a large one are.
   bool move_fitting(const Offers& offers, Node& from, Node& to, double wanted) {
-    std::vector<LoadedPartition*> taken;
+    std::vector<PlacedPartition*> taken;
     double left = wanted;
     for (const Offer& offer : offers) {
       if (left < wanted / 100) break;
@@ -192,12 +203,12 @@ class LoadBalancer {
       left -= offer.weight[measure_];
     }
     if (wanted - left >= std::min(wanted, kLoadTolerance) / 10) return true;
-    for (LoadedPartition* p : taken) model_.move(*p, to, from);
+    for (PlacedPartition* p : taken) model_.move(*p, to, from);
     return false;
   }
 
   bool move_one(const Offers& offers, Node& from, Node& to, double wanted) {
-    LoadedPartition* smallest = nullptr;
+    PlacedPartition* smallest = nullptr;
     for (const Offer& offer : offers)
       if (offer.weight[measure_] >= wanted / 2 &&
           (!smallest || offer.partition->load.bytes < smallest->load.bytes) && helps(offer, from, to))
@@ -219,7 +230,7 @@ class LoadBalancer {
   bool swap_one(const Offers& offers, Node& from, Node& to, double wanted) {
     const Offers given = swappable(offers, from, to);
     if (given.empty()) return false;
-    std::pair<LoadedPartition*, LoadedPartition*> best{};
+    std::pair<PlacedPartition*, PlacedPartition*> best{};
     double best_yield = 0;
     for (const Offer& back : swappable(offers_of(to), to, from)) {
       trials_left_ -= std::ssize(given);
@@ -249,15 +260,15 @@ class LoadBalancer {
 
 }  // namespace
 
-std::optional<size_t> balance_load(std::span<LoadedPartition> partitions,
-                                   const std::map<int32_t, LoadedBroker>& brokers, const LoadGoal& goal) {
-  LoadModel model(partitions, brokers, goal);
-  LoadBalancer balancer(model, goal.max_trials);
-  if (const LoadedPartition* homeless = balancer.place_new_replicas()) return homeless - partitions.data();
-  // A pinned partition keeps the new replicas that it was given.
-  for (const LoadedPartition& p : partitions)
+std::optional<size_t> balance_load(Layout& layout) {
+  LoadModel model(layout);
+  LoadBalancer balancer(model, layout.goal.max_trials);
+  const std::span<PlacedPartition> partitions = layout.partitions;
+  if (const PlacedPartition* homeless = balancer.place_new_replicas()) return homeless - partitions.data();
+  // A partition that is not movable keeps the new replicas that it was given.
+  for (const PlacedPartition& p : partitions)
     for (const int32_t id : p.replicas)
-      if (brokers.contains(id) && LoadModel::bytes_to_copy(p, id) > 0 && model.node(id).room < 0)
+      if (layout.takes_part(id) && LoadModel::bytes_to_copy(p, id) > 0 && model.node(id).room < 0)
         return &p - partitions.data();
   balancer.run();
   return std::nullopt;

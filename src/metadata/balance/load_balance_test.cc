@@ -1,5 +1,3 @@
-#include "metadata/balance/load_balance.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -7,16 +5,18 @@
 #include <random>
 #include <set>
 
+#include "metadata/balance/planner.h"
+
 namespace moldau {
 namespace {
 
 struct LoadedCluster {
   explicit LoadedCluster(int32_t count, int32_t racks = 1) {
-    for (int32_t id = 0; id < count; ++id) brokers[id] = {std::to_string(id % racks), 1e18};
+    for (int32_t id = 0; id < count; ++id) brokers[id] = {std::to_string(id % racks)};
   }
 
   void add(const std::vector<int32_t>& replicas, PartitionLoad load) {
-    partitions.push_back({replicas, replicas, load});
+    partitions.push_back({0, replicas, load});
   }
 
   // Log-normal loads. Low broker ids get more replicas.
@@ -40,11 +40,12 @@ struct LoadedCluster {
   }
 
   // Checks the limits, performs the plan, and returns the copied bytes.
-  double balance(const LoadGoal& goal) {
-    EXPECT_EQ(balance_load(partitions, brokers, goal), std::nullopt);
+  double balance(PlacementGoal goal) {
+    goal.negligible_bytes = 0;
+    EXPECT_TRUE(plan_placement(partitions, brokers, goal));
     std::map<int32_t, double> received;
     changed = 0;
-    for (LoadedPartition& p : partitions) {
+    for (PlacedPartition& p : partitions) {
       EXPECT_EQ(std::set(p.replicas.begin(), p.replicas.end()).size(), p.holders.size());
       EXPECT_GE(racks_of(p.replicas), racks_of(p.holders));
       for (const int32_t id : p.replicas)
@@ -63,14 +64,14 @@ struct LoadedCluster {
   // What any plan must move to bring all brokers within the tolerance, as far as the heaviest replica allows.
   double excess(bool of_traffic) const {
     std::vector<double> loads(brokers.size());
-    for (const LoadedPartition& p : partitions)
-      for (size_t i = 0; i < p.replicas.size(); ++i)
-        loads.at(p.replicas[i]) += of_traffic ? p.load.traffic_at(i, p.replicas.size()) : p.load.bytes;
+    for (const PlacedPartition& p : partitions)
+      for (size_t i = 0; i < p.holders.size(); ++i)
+        loads.at(p.holders[i]) += of_traffic ? p.load.traffic_at(i, p.holders.size()) : p.load.bytes;
     double mean = 0, over = 0, under = 0;
     for (const double load : loads) mean += load / static_cast<double>(loads.size());
     double heaviest = 0;
-    for (const LoadedPartition& p : partitions)
-      heaviest = std::max(heaviest, of_traffic ? p.load.traffic_at(0, p.replicas.size()) : p.load.bytes);
+    for (const PlacedPartition& p : partitions)
+      heaviest = std::max(heaviest, of_traffic ? p.load.traffic_at(0, p.holders.size()) : p.load.bytes);
     for (const double load : loads) {
       over += std::max(load - std::max(1.1 * mean, 1.02 * heaviest), 0.0);
       under += std::max(0.9 * mean - load, 0.0);
@@ -78,15 +79,15 @@ struct LoadedCluster {
     return std::max(over, under);
   }
 
-  std::map<int32_t, LoadedBroker> brokers;
-  std::vector<LoadedPartition> partitions;
+  PlacementBrokers brokers;
+  std::vector<PlacedPartition> partitions;
   int changed = 0;
 };
 
 TEST(LoadBalance, EvensOutSkewedLoadsWithFewBytesAndThenRests) {
   for (uint32_t seed = 0; seed < 90; ++seed) {
     SCOPED_TRACE(seed);
-    const LoadGoal goal{.size = seed % 3 != 0, .traffic = seed % 3 != 1};
+    const PlacementGoal goal{.size = seed % 3 != 0, .traffic = seed % 3 != 1};
     LoadedCluster c(static_cast<int32_t>(6 + 3 * (seed % 5)), seed % 2 == 0 ? 1 : 3);
     c.add_skewed(600, seed);
     const double least = c.excess(false), copied = c.balance(goal);
@@ -109,9 +110,29 @@ TEST(LoadBalance, RestsAlsoWhereTheToleranceIsOutOfReach) {
 
 TEST(LoadBalance, CopiesNothingWhereLeadersSuffice) {
   LoadedCluster c(4);
-  for (int i = 0; i < 24; ++i) c.add({0, 1 + i % 3}, {.bytes = 100, .consumed = 10});
+  for (int i = 0; i < 24; ++i) c.add({0, 1 + i % 3}, {.bytes = 100, .consumed = 1e6});
   EXPECT_EQ(c.balance({.traffic = true}), 0);
   EXPECT_EQ(c.excess(true), 0);
+}
+
+TEST(LoadBalance, ATrickleMovesNothing) {
+  for (uint32_t seed = 0; seed < 20; ++seed) {
+    LoadedCluster c(6);
+    c.add_skewed(48, seed);
+    for (PlacedPartition& p : c.partitions)
+      p.load = {p.load.bytes / 100, p.load.produced / 100, p.load.consumed / 100};
+    ASSERT_TRUE(plan_placement(c.partitions, c.brokers, {.size = true, .traffic = true}));
+    for (const PlacedPartition& p : c.partitions) EXPECT_EQ(p.replicas, p.holders) << seed;
+  }
+}
+
+TEST(LoadBalance, TakesLeadersFromTheTopicThatIsUneven) {
+  LoadedCluster c(2);
+  for (int i = 0; i < 8; ++i) c.add({i % 2, 1 - (i % 2)}, {.consumed = 1e6});
+  for (int i = 0; i < 8; ++i) c.partitions.push_back({1, {0, 1}, {.consumed = 1e6}});
+  c.balance({.traffic = true});
+  EXPECT_EQ(c.changed, 4);
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(c.partitions[i].replicas[0], i % 2);
 }
 
 TEST(LoadBalance, SwapsWhereNoSingleMoveHelps) {
@@ -139,9 +160,11 @@ TEST(LoadBalance, KeepsToRoomAndPins) {
 
 TEST(LoadBalance, PlacesAReplicaThatMustMoveWhereItFits) {
   LoadedCluster c(2);
-  c.partitions.push_back({{9}, {0}, {10}});
+  c.add({9}, {10});
+  c.brokers[9].role = BrokerRole::kLeaves;
   c.brokers[0].room = c.brokers[1].room = 9;
-  EXPECT_EQ(balance_load(c.partitions, c.brokers, {.size = true}), 0);
+  EXPECT_EQ(plan_placement(c.partitions, c.brokers, {.size = true}).error().cause,
+            PlacementFailure::Cause::kNoRoom);
   c.brokers[1].room = 10;
   c.balance({.size = true});
   EXPECT_EQ(c.partitions[0].replicas, std::vector{1});

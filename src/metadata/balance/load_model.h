@@ -1,10 +1,8 @@
 // LoadModel: the brokers' loads while a plan is made, and the limits of a move (load_balance.h). Pure.
 #pragma once
-#include <absl/container/flat_hash_map.h>
-
 #include <array>
 
-#include "metadata/balance/load_balance.h"
+#include "metadata/balance/layout.h"
 
 namespace moldau {
 
@@ -15,37 +13,41 @@ class LoadModel {
 
   struct Node {
     int32_t id;
-    size_t rack;
     double room;
     Load load{};
-    std::vector<LoadedPartition*> seen{};  // the movable partitions that it has, or once had
+    std::vector<PlacedPartition*> seen{};  // the movable partitions that it has, or once had
   };
 
-  LoadModel(std::span<LoadedPartition> partitions, const std::map<int32_t, LoadedBroker>& brokers,
-            const LoadGoal& goal);
+  explicit LoadModel(Layout& layout);
 
-  bool weighs(size_t measure) const { return scale_[measure] > 0; }
+  bool differs_little(size_t measure) const;  // or is no goal
   std::span<Node> nodes() { return nodes_; }
-  Node& node(int32_t id) { return nodes_[index_.at(id)]; }
-  const std::vector<LoadedPartition*>& movable() const { return movable_; }
-  static const std::vector<LoadedPartition*>& partitions_of(Node& node);
+  Node& node(int32_t id) { return nodes_[index_[id]]; }
+  const std::vector<PlacedPartition*>& movable() const { return movable_; }
+  static const std::vector<PlacedPartition*>& partitions_of(Node& node);
 
   // Of the replica on this broker.
-  Load weight(const LoadedPartition& p, int32_t id) const;
-  static double bytes_to_copy(const LoadedPartition& p, int32_t id);
-  // RacksStay, RoomHolds
-  bool can_move(const LoadedPartition& p, const Node& from, const Node& to) const;
+  Load weight(const PlacedPartition& p, int32_t id) const;
+  static double bytes_to_copy(const PlacedPartition& p, int32_t id);
+  // RacksStay, RoomHolds, TopicsFirst
+  bool can_move(const PlacedPartition& p, const Node& from, const Node& to) const;
+  bool can_lead(const PlacedPartition& p, const Node& leader) const;
+  void keep_topics_even(bool keeps) { keeps_topics_even_ = keeps; }
 
-  void move(LoadedPartition& p, Node& from, Node& to);
-  void lead(LoadedPartition& p, const Node& leader);
+  void move(PlacedPartition& p, Node& from, Node& to);
+  void lead(PlacedPartition& p, const Node& leader);
   // Adds a replica to its broker's load and room (1), or removes it (-1).
-  void count(const LoadedPartition& p, Node& node, double by) const;
+  void count(const PlacedPartition& p, Node& node, double by) const;
 
  private:
-  std::vector<Node> nodes_;
-  absl::flat_hash_map<int32_t, size_t> index_;
-  std::vector<LoadedPartition*> movable_;
-  Load scale_{1, 1};
+  void choose_scale(size_t measure, bool is_goal, double negligible);
+
+  Layout& layout_;
+  std::vector<Node> nodes_;    // the brokers that take part
+  std::vector<size_t> index_;  // of each one's node
+  std::vector<PlacedPartition*> movable_;
+  Load scale_{1, 1}, negligible_{};
+  bool keeps_topics_even_ = false;
 };
 
 }  // namespace moldau

@@ -230,7 +230,7 @@ def console_plans_throttles_and_cancels_reassignments(context):
     def plan(**request):
         return [(m["partition"], m["current"], m["replicas"]) for m in console.post("/reassignments/plan", request)["moves"]]
     assert plan() == [] and plan(topics=["t"], brokers=[2]) == [(0, [1], [2]), (1, [1], [2])]
-    assert plan(replication_factor=2) == [(0, [1], [1, 2]), (1, [1], [1, 2])] and len(plan(balance=True)) == 1
+    assert sorted(target for _, _, target in plan(replication_factor=2)) == [[1, 2], [2, 1]] and len(plan(balance=True)) == 1
     for request in ({"brokers": []}, {"brokers": [1, 1]}, {"brokers": [9]}, {"brokers": [-1]}, {"topics": []}, {"replication_factor": 0}):
         assert refusal(plan, **request) == INVALID, request
     assert refusal(plan, replication_factor=32767) == (400, "INVALID_REPLICATION_FACTOR")

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "client/admin/throttles.h"
 #include "client/operate/drain.h"
-#include "client/operate/survey.h"
 #include "console/api/brokers/handlers.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
@@ -39,26 +39,17 @@ std::unexpected<Error> drain_failure(int32_t broker, const Error& error) {
   return fail(code, fmt::format("Broker {} cannot be decommissioned now: {}.", broker, message));
 }
 
-Result<DrainStep> find_drain_step(client::Cluster& cluster, int32_t broker) {
-  auto step = client::settled_drain_step(broker, [&] { return client::survey_cluster(cluster); });
+Result<DrainStep> drain_step_of(client::Cluster& cluster, int32_t broker) {
+  auto step = client::find_drain_step(cluster, broker);
   if (step) return step;
   return drain_failure(broker, step.error());
-}
-
-// A survey takes up to half a second. One is enough for moves that are only shown.
-Result<DrainStep> preview_drain_step(client::Cluster& cluster, int32_t broker) {
-  const auto state = client::survey_cluster(cluster);
-  if (!state) return drain_failure(broker, state.error());
-  auto step = client::next_drain_step(*state, broker);
-  if (step) return step;
-  return find_drain_step(cluster, broker);
 }
 
 }  // namespace
 
 Result<json::Object> get_decommission(const Call& call) {
   TRY_ASSIGN(const int32_t broker, drained_broker(call));
-  TRY_ASSIGN(const DrainStep step, preview_drain_step(call.cluster, broker));
+  TRY_ASSIGN(const DrainStep step, drain_step_of(call.cluster, broker));
   return json::Object{{"step", drain_step_name(step)},
                       {"to_move", step.moves.size()},
                       {"moving", step.running.size()},
@@ -74,17 +65,21 @@ Result<json::Object> advance_decommission(const Call& call) {
     return invalid_request("step must be move or unregister.");
   TRY_ASSIGN(const auto throttle,
              body.optional_integer("throttle", {1, std::numeric_limits<int64_t>::max()}));
-  TRY_ASSIGN(const DrainStep step, find_drain_step(call.cluster, broker));
+  TRY_ASSIGN(const DrainStep step, drain_step_of(call.cluster, broker));
   if (drain_step_name(step) != confirmed)
     return invalid_request(fmt::format("The next step for broker {} is {}, so nothing was changed.", broker,
                                        drain_step_name(step)));
   Warnings warnings;
-  const client::Warn warn = [&](const std::string& line) { warnings.add(fmt::format("Healing: {}.", line)); };
+  const client::Warn warn = [&](const std::string& line) { warnings.add(fmt::format("Note: {}.", line)); };
   if (step.kind == DrainStep::Kind::kUnregister) {
-    TRY(client::unregister_drained(call.cluster, broker, warn));
+    TRY(client::unregister_drained(call.cluster, broker, step.is_voter, warn));
   } else {
-    if (step.excludes_from_healing) client::exclude_from_healing(call.cluster, broker, warn);
-    TRY(client::start_drain_moves(call.cluster, step.moves, throttle.value_or(0)));
+    if (step.excludes_from_healing) client::exclude_broker(call.cluster, broker, warn);
+    if (const auto started = client::start_drain_moves(call.cluster, step.moves, throttle.value_or(0));
+        !started) {
+      if (throttle) std::ignore = client::remove_throttles(call.cluster);
+      return std::unexpected(started.error());
+    }
   }
   return warnings.done();
 }

@@ -1,0 +1,12 @@
+// The planner's stages that go by numbers of replicas and leaders (planner.h has their properties). Without the goal `counts`,
+// they copy no further replica, and reorder only partitions that change anyway. Pure.
+#pragma once
+#include "metadata/balance/layout.h"
+
+namespace moldau {
+
+void even_replicas(Layout& layout);
+void even_leaders(Layout& layout);
+void spread_failover(Layout& layout);
+
+}  // namespace moldau
