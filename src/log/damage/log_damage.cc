@@ -10,12 +10,12 @@ namespace {
 enum DamageRowKind : int64_t {
   kRangeRow = 1,
   kBadIndexesRow = 2,
-  kDoubtRow = 3,
+  kStaleProducerStateRow = 3,
   kDirtyRow = 4,
   kPresumedRow = 5,
-  kHiddenEpochsRow = 6,
-  kFirstSnapshotRow = 7,
-  kLostEndRow = 8,  // the log is unverified; with an offset above 0, it has also lost records
+  kFirstSnapshotRow = 7,  // 6 is taken: release 0.4 wrote it
+  // With 0, the log is unverified. Otherwise it is short: of that high watermark, or of an unknown offset if kBeyondAnyOffset.
+  kStatusRow = 8,
   kReplacementRow = 9
 };
 
@@ -36,14 +36,14 @@ bool LogDamage::contains(Offset offset) const {
   return range && range->first <= offset;
 }
 
-bool LogDamage::can_resolve_doubt() const {
-  return doubt_ && !lacks_first_snapshot_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
-           return range.segment >= doubt_->from && range.segment < doubt_->end;
+bool LogDamage::can_rebuild_producer_state() const {
+  return stale_ && !lacks_first_snapshot_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
+           return range.segment >= stale_->from && range.segment < stale_->end;
          });
 }
 
 bool LogDamage::needs_local_repair() const {
-  return can_resolve_doubt() ||
+  return can_rebuild_producer_state() ||
          std::ranges::any_of(ranges_, [&](const DamagedRange& range) { return hides_nothing(range); }) ||
          std::ranges::any_of(bad_indexes_, [&](Offset segment) { return in_segment(segment).empty(); });
 }
@@ -74,18 +74,18 @@ void LogDamage::set_bad_indexes(Offset segment, bool bad) {
   if (bad ? bad_indexes_.insert(segment).second : bad_indexes_.erase(segment) > 0) changed();
 }
 
-void LogDamage::add_doubt(StateDoubt doubt) {
-  if (doubt_)
-    doubt = {std::min(doubt.from, doubt_->from), std::max(doubt.end, doubt_->end),
-             std::min(doubt.transactions, doubt_->transactions)};
-  if (doubt_ == doubt) return;
-  doubt_ = doubt;
+void LogDamage::add_stale_producer_state(StaleProducerState stale) {
+  if (stale_)
+    stale = {std::min(stale.from, stale_->from), std::max(stale.end, stale_->end),
+             std::min(stale.transactions, stale_->transactions)};
+  if (stale_ == stale) return;
+  stale_ = stale;
   changed();
 }
 
-void LogDamage::clear_doubt() {
-  if (!doubt_) return;
-  doubt_.reset();
+void LogDamage::clear_stale_producer_state() {
+  if (!stale_) return;
+  stale_.reset();
   lacks_first_snapshot_ = false;
   changed();
 }
@@ -96,21 +96,17 @@ void LogDamage::set_lacks_first_snapshot(bool lacks) {
   changed();
 }
 
-void LogDamage::set_lost_end(Offset end) {
-  if (lost_end_ == end) return;
-  lost_end_ = end;
+void LogDamage::lower_status(LogStatus status, Offset lost_high_watermark) {
+  if (status <= status_ && lost_high_watermark <= lost_high_watermark_) return;
+  status_ = std::max(status_, status);
+  lost_high_watermark_ = std::max(lost_high_watermark_, lost_high_watermark);
   changed();
 }
 
-void LogDamage::set_replaces_missing_log(bool replaces) {
-  if (replaces_missing_log_ == replaces) return;
-  replaces_missing_log_ = replaces;
-  changed();
-}
-
-void LogDamage::set_unverified(bool unverified) {
-  if (is_unverified_ == unverified) return;
-  is_unverified_ = unverified;
+void LogDamage::set_complete() {
+  if (status_ == LogStatus::kComplete) return;
+  status_ = LogStatus::kComplete;
+  lost_high_watermark_ = Offset(0);
   changed();
 }
 
@@ -118,10 +114,6 @@ void LogDamage::set_dirty_from(Offset offset) {
   if (dirty_from_ == offset) return;
   dirty_from_ = offset;
   changed();
-}
-
-void LogDamage::add_hidden_epochs(Offset range_end) {
-  if (hiding_ends_.insert(range_end).second) changed();
 }
 
 void LogDamage::set_log_start(Offset log_start) {
@@ -132,7 +124,7 @@ void LogDamage::set_log_start(Offset log_start) {
 void LogDamage::forget(Offset from, Offset end) {
   const auto goes = [&](Offset segment) { return segment >= from && segment < end; };
   clear_suspects(from, end);
-  if (doubt_ && doubt_->from >= from && doubt_->end <= end) clear_doubt();
+  if (stale_ && stale_->from >= from && stale_->end <= end) clear_stale_producer_state();
   const size_t ranges =
       std::erase_if(ranges_, [&](const DamagedRange& range) { return goes(range.segment); });
   if (ranges + std::erase_if(bad_indexes_, goes) > 0) changed();
@@ -140,7 +132,6 @@ void LogDamage::forget(Offset from, Offset end) {
 
 void LogDamage::changed() {
   if (ranges_.empty() || ranges_.front().first >= presumed_end_) presumed_end_ = Offset(0);
-  std::erase_if(hiding_ends_, [&](Offset end) { return !contains(end - 1); });
   ++version_;
   if (listener_) listener_();
 }
@@ -151,13 +142,18 @@ std::vector<DamageRow> LogDamage::rows() const {
   for (const DamagedRange& range : ranges_)
     rows.push_back({kRangeRow, range.segment.value, range.first.value, range.end.value});
   for (const Offset segment : bad_indexes_) rows.push_back({kBadIndexesRow, segment.value, 0, 0});
-  if (doubt_) rows.push_back({kDoubtRow, doubt_->from.value, doubt_->end.value, doubt_->transactions.value});
+  if (stale_)
+    rows.push_back(
+        {kStaleProducerStateRow, stale_->from.value, stale_->end.value, stale_->transactions.value});
   if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
   if (presumed_end_ > Offset(0)) rows.push_back({kPresumedRow, presumed_end_.value, 0, 0});
-  for (const Offset end : hiding_ends_) rows.push_back({kHiddenEpochsRow, end.value, 0, 0});
   if (lacks_first_snapshot_) rows.push_back({kFirstSnapshotRow, 0, 0, 0});
-  if (is_unverified_ || lost_end_ > Offset(0)) rows.push_back({kLostEndRow, lost_end_.value, 0, 0});
-  if (replaces_missing_log_) rows.push_back({kReplacementRow, 0, 0, 0});
+  if (status_ == LogStatus::kUnverified) rows.push_back({kStatusRow, 0, 0, 0});
+  if (status_ >= LogStatus::kShort)
+    rows.push_back({kStatusRow,
+                    (lost_high_watermark_ > Offset(0) ? lost_high_watermark_ : kBeyondAnyOffset).value, 0,
+                    0});
+  if (status_ == LogStatus::kReplacement) rows.push_back({kReplacementRow, 0, 0, 0});
   return rows;
 }
 
@@ -168,13 +164,14 @@ LogDamage LogDamage::from_rows(std::span<const DamageRow> rows) {
     if (row[0] == kRangeRow)
       damage.ranges_.push_back({.first = Offset(row[2]), .end = Offset(row[3]), .segment = at});
     if (row[0] == kBadIndexesRow) damage.bad_indexes_.insert(at);
-    if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
+    if (row[0] == kStaleProducerStateRow)
+      damage.stale_ = StaleProducerState{at, Offset(row[2]), Offset(row[3])};
     if (row[0] == kDirtyRow) damage.dirty_from_ = at;
     if (row[0] == kPresumedRow) damage.presumed_end_ = at;
-    if (row[0] == kHiddenEpochsRow) damage.hiding_ends_.insert(at);
     if (row[0] == kFirstSnapshotRow) damage.lacks_first_snapshot_ = true;
-    if (row[0] == kLostEndRow) damage.lost_end_ = at, damage.is_unverified_ = true;
-    if (row[0] == kReplacementRow) damage.replaces_missing_log_ = true;
+    if (row[0] == kStatusRow) damage.status_ = at > Offset(0) ? LogStatus::kShort : LogStatus::kUnverified;
+    if (row[0] == kStatusRow && at != kBeyondAnyOffset) damage.lost_high_watermark_ = at;
+    if (row[0] == kReplacementRow) damage.status_ = LogStatus::kReplacement;
   }
   if (damage.any()) damage.changed();  // the owner must hear of it, also if no range is left
   return damage;

@@ -34,6 +34,8 @@ class SegmentAudit {
     bool bad_lookups = false;                // the offset index or the time index
     bool bad_transactions = false;
     bool history_differs = false;
+    HeaderSum header_sum;  // of the intact batches
+    int64_t size = 0;      // how far the file was checked
   };
   const Findings& findings() const { return findings_; }
 
@@ -62,8 +64,8 @@ class LogExaminer {
 
   void record(size_t segment, const SegmentAudit::Findings& findings);
   void record(size_t segment, const std::vector<DamagedRange>& ranges);
-  // For a replay that leaves out `range`; what it computes is in doubt up to `end`.
-  void doubt_state(const DamagedRange& range, Offset end);
+  // For a replay that leaves out `range`; what it computes is stale up to `end`.
+  void note_skipped_range(const DamagedRange& range, Offset end);
 
   // ---- blocking
 
