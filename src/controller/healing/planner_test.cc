@@ -168,6 +168,18 @@ TEST_F(HealingTest, ReplacesAnUnregisteredBrokerWithinItsRack) {
   EXPECT_EQ(replicas(), "1,4");
 }
 
+TEST_F(HealingTest, SpreadsALostBrokersReplicasOfOneTopic) {
+  begin_with(c_, 4, {{1, 3}, {1, 3}});
+  wait(1h);  // so brokers 2 and 4 are no longer new
+  test::create(c_, "u", Assignments(4, {4}));
+  for (const int32_t index : {0, 1}) test::reassign(c_, "t", index, std::vector{1, 3});
+  c_.settle();
+  c_.kill(3);
+  wait(30min);
+  EXPECT_EQ(replicas(0), "1,2");
+  EXPECT_EQ(replicas(1), "1,4") << "although broker 4 has more of other topics";
+}
+
 TEST_F(HealingTest, RemovesOnlyItsOwnThrottles) {
   begin_with(c_, 4, {{1, 2, 3}});
   configure(c_, "throttle.rate", "500");

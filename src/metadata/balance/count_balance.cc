@@ -138,17 +138,20 @@ void return_to(Layout& layout, const Snapshot& all) {
       layout.change(layout.partitions[i], [&](std::vector<int32_t>& replicas) { replicas = all[i]; });
 }
 
-// NeverWorse. `even(protects_totals)` puts the topics first. If the totals suffer from that, it runs again, and protects them.
+// NeverWorse. `even(protects_totals)` puts the topics first. If the totals suffer from that, it runs again, protects them, and returns true if that helps.
 template <class Even>
-void even_without_harm(Layout& layout, size_t places, const Even& even) {
+bool even_without_harm(Layout& layout, size_t places, const Even& even) {
   const Snapshot start = snapshot_of(layout);
   even(false);
   const int32_t spread = spread_of_totals(layout, &PlacedPartition::replicas, places);
-  if (!layout.goal.counts || spread <= spread_of_totals(layout, &PlacedPartition::holders, places)) return;
+  if (!layout.goal.counts || spread <= spread_of_totals(layout, &PlacedPartition::holders, places))
+    return false;
   const Snapshot topics_first = snapshot_of(layout);
   return_to(layout, start);
   even(true);
-  if (spread_of_totals(layout, &PlacedPartition::replicas, places) >= spread) return_to(layout, topics_first);
+  if (spread_of_totals(layout, &PlacedPartition::replicas, places) < spread) return true;
+  return_to(layout, topics_first);
+  return false;
 }
 
 // The replicas that stay keep their order, and new ones take the places of those that go.
@@ -255,17 +258,20 @@ void move_leaderships(Layout& layout, bool protects_totals) {
 
 }  // namespace
 
-void even_replicas(Layout& layout) {
-  even_without_harm(layout, INT32_MAX, [&](bool protects_totals) { move_replicas(layout, protects_totals); });
+bool even_replicas(Layout& layout) {
+  const bool has_protected = even_without_harm(
+      layout, INT32_MAX, [&](bool protects_totals) { move_replicas(layout, protects_totals); });
   for (PlacedPartition& p : layout.partitions)
     if (is_changed(p)) restore_order(layout, p);
+  return has_protected;
 }
 
-void even_leaders(Layout& layout) {
+void even_leaders(Layout& layout, bool are_topics_held_back) {
   constexpr int kMaxRounds = 10;  // the second or third changes nothing
   for (int round = 0; round < kMaxRounds; ++round) {
     even_without_harm(layout, 1, [&](bool protects_totals) { move_leaderships(layout, protects_totals); });
     if (!layout.goal.counts || !LeaderExchange(layout).run()) return;
+    if (are_topics_held_back) even_replicas(layout);  // an exchange can make room for them
   }
 }
 

@@ -5,8 +5,9 @@
 
 namespace moldau {
 
-void even_replicas(Layout& layout);
-void even_leaders(Layout& layout);
+// Returns whether a topic stays uneven for the sake of the totals, which even_leaders() must know.
+bool even_replicas(Layout& layout);
+void even_leaders(Layout& layout, bool are_topics_held_back);
 void spread_failover(Layout& layout);
 
 }  // namespace moldau

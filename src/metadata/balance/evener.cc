@@ -1,9 +1,12 @@
 #include "metadata/balance/evener.h"
 
 #include <algorithm>
-#include <tuple>
+#include <utility>
 
 namespace moldau {
+
+// The first cells of a group are found without the index. With many small topics, its cache misses would take most of the time.
+constexpr size_t kUnindexedCells = 6;
 
 Evener::Evener(Tokens& tokens, const Size& size, std::span<const uint32_t> offered)
     : tokens_(tokens),
@@ -31,15 +34,20 @@ Evener::Evener(Tokens& tokens, const Size& size, std::span<const uint32_t> offer
 }
 
 Evener::Cell& Evener::cell(size_t group, int32_t broker) {
-  Cell*& known = index_[{group, broker}];
-  if (known) return *known;
-  known = &cells_.emplace_back(Cell{.group = group, .broker = broker});
-  cells_of_group_[group].push_back(known);
-  cells_of_broker_[broker].push_back(known);
-  return *known;
+  if (Cell* known = find_cell(group, broker)) return *known;
+  Cell& added = cells_.emplace_back(Cell{.group = group, .broker = broker});
+  std::vector<Cell*>& cells = cells_of_group_[group];
+  if (cells.size() >= kUnindexedCells) index_[{group, broker}] = &added;
+  cells.push_back(&added);
+  cells_of_broker_[broker].push_back(&added);
+  return added;
 }
 
 Evener::Cell* Evener::find_cell(size_t group, int32_t broker) const {
+  const std::vector<Cell*>& cells = cells_of_group_[group];
+  for (size_t i = 0; i < std::min(cells.size(), kUnindexedCells); ++i)
+    if (cells[i]->broker == broker) return cells[i];
+  if (cells.size() <= kUnindexedCells) return nullptr;
   const auto at = index_.find(std::pair(group, broker));
   return at == index_.end() ? nullptr : at->second;
 }
@@ -206,7 +214,8 @@ bool Evener::give_within_group(Cell& start) {
 }
 
 // A broker on the way gains a token of one group and loses one of another, and both groups stay as even as they were.
-bool Evener::give_across_groups(int32_t start) {
+// Without `chains_in_groups`, each group contributes one step, which is much quicker to find.
+bool Evener::give_across_groups(int32_t start, bool chains_in_groups) {
   links_.clear();
   std::vector<std::pair<int32_t, int32_t>> reached{{start, -1}};  // a broker, and the link that leads to it
   const auto is_end = [&](const Link& link, int32_t /*there*/) {
@@ -218,12 +227,25 @@ bool Evener::give_across_groups(int32_t start) {
   };
   broker_seen_in_[start] = search_;
   for (size_t i = 0; i < reached.size(); ++i) {
-    const auto [broker, link] = reached[i];
-    const auto ends_chain = [&, link](Cell* own) { return follow_chains(*own, link, is_end); };
-    if (std::ranges::any_of(cells_of_broker_[broker], ends_chain))
+    const int32_t broker = reached[i].first, link = reached[i].second;
+    const auto ends_in_group = [&](Cell* own) { return follow_chains(*own, link, is_end); };
+    const auto ends_at = [&](int32_t to) {
+      if (broker_seen_in_[to] == search_) return false;
+      const auto found = queues_[broker].find(1 + to, [&](uint32_t p) { return keeps_group(p, broker, to); });
+      if (!found || !is_end({{*found, broker, to}, link}, 0)) return false;
+      links_.push_back({{*found, broker, to}, link});
+      return true;
+    };
+    if (chains_in_groups ? std::ranges::any_of(cells_of_broker_[broker], ends_in_group)
+                         : std::ranges::any_of(destinations(queues_[broker], broker), ends_at))
       return apply_chain(static_cast<int32_t>(links_.size()) - 1);
   }
   return false;
+}
+
+bool Evener::keeps_group(uint32_t partition, int32_t from, int32_t to) {
+  const size_t group = tokens_.group(partition);
+  return can_move(partition, from, to) && count(group, from) > count(group, to);
 }
 
 bool Evener::even_group(size_t group) {
@@ -263,15 +285,17 @@ bool Evener::even_groups() {
 bool Evener::even_totals() {
   const auto count_of = [this](int32_t at) { return totals_[at]; };
   const auto directly = [&](int32_t from) {
-    return give_directly(queues_[from], from, count_of, [&](uint32_t p, int32_t to) {
-      return can_move(p, from, to) && count(tokens_.group(p), from) > count(tokens_.group(p), to);
-    });
+    const auto accept = [&](uint32_t p, int32_t to) { return keeps_group(p, from, to); };
+    return give_directly(queues_[from], from, count_of, accept);
   };
-  const auto by_chain = [this](int32_t from) { return give_across_groups(from); };
+  const auto by_steps = [this](int32_t from) { return give_across_groups(from, false); };
+  const auto by_chains = [this](int32_t from) { return give_across_groups(from, true); };
   for (bool moved = false;; moved = true) {
     for (TokenQueue& queue : queues_) queue.rewind();
     for (Cell& each : cells_) each.queue.rewind();
-    if (!relieve_fullest(count_of, directly) && !relieve_fullest(count_of, by_chain)) return moved;
+    if (!relieve_fullest(count_of, directly) && !relieve_fullest(count_of, by_steps) &&
+        !relieve_fullest(count_of, by_chains))
+      return moved;
   }
 }
 

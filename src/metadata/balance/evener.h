@@ -100,6 +100,8 @@ class Evener {
   Cell* find_cell(size_t group, int32_t broker) const;
   int32_t count(size_t group, int32_t broker) const;
   bool can_move(uint32_t partition, int32_t from, int32_t to);
+  bool keeps_group(uint32_t partition, int32_t from,
+                   int32_t to);  // can move, and makes its group no less even
   bool keeps_totals(int32_t from, int32_t to) const;
   std::span<const int32_t> destinations(TokenQueue& queue, int32_t from);
   void apply(const Step& step);
@@ -115,7 +117,7 @@ class Evener {
   template <class IsEnd>
   bool follow_chains(Cell& start, int32_t previous, const IsEnd& is_end);
   bool give_within_group(Cell& start);
-  bool give_across_groups(int32_t start);
+  bool give_across_groups(int32_t start, bool chains_in_groups);
 
   Tokens& tokens_;
   int64_t trials_left_;

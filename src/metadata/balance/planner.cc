@@ -13,8 +13,8 @@ std::expected<void, PlacementFailure> plan_placement(std::span<PlacedPartition> 
   Layout layout(partitions, brokers, goal);
   if (const auto failed = make_required_moves(layout))
     return std::unexpected(PlacementFailure{*failed, kTooFewBrokers});
-  even_replicas(layout);
-  if (goal.reorders) even_leaders(layout);
+  const bool are_topics_held_back = even_replicas(layout);
+  if (goal.reorders) even_leaders(layout, are_topics_held_back);
   if (goal.size || goal.traffic)
     if (const auto failed = balance_load(layout)) return std::unexpected(PlacementFailure{*failed, kNoRoom});
   if (goal.reorders) spread_failover(layout);
