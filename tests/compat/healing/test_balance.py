@@ -1,4 +1,4 @@
-"""Balancing by load: docs/operate/reassign.md and docs/operate/healing.md."""
+"""Balancing: docs/operate/reassign.md and docs/operate/healing.md."""
 import concurrent.futures
 import json
 
@@ -55,7 +55,7 @@ def test_a_plan_by_traffic_moves_only_leaders_if_that_suffices(context):
     cluster = Cluster(context, ["moldau"] * 2).start()
     for topic, replicas in {"a": "1:2", "b": "1:2", "idle": "2:1,2:1"}.items():
         moldau(cluster, "topic", "create", topic, "--replica-assignment", replicas)
-        moldau(cluster, "produce", topic, input=b"x" * 1000)
+        moldau(cluster, "produce", topic, input=b"x" * 500_000)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         plan = pool.submit(moldau, cluster, "reassign", "plan", "--balance", "--by", "traffic", "--sample", "2", "--format", "json")
         while not plan.done():
@@ -63,3 +63,24 @@ def test_a_plan_by_traffic_moves_only_leaders_if_that_suffices(context):
                 cluster.brokers[1].call("Fetch", 12, bodies.fetch(topic))
     (move,) = json.loads(plan.result().stdout)["partitions"]
     assert move["topic"] != "idle" and move["replicas"] == [2, 1]
+
+
+def test_a_trickle_of_traffic_moves_nothing(context):
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    moldau(cluster, "topic", "create", "t", "--replica-assignment", "1,1,2,2")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        plan = pool.submit(moldau, cluster, "reassign", "plan", "--balance", "--by", "size,traffic", "--sample", "1", "--max-disk-percent", "100")
+        while not plan.done():
+            for partition in "01":
+                moldau(cluster, "produce", "t", "--partition", partition, input=b"x" * 100)
+    assert "nothing has to move" in plan.result().stdout and "from the mean" not in plan.result().stderr
+
+
+def test_a_balance_evens_out_the_leaders_of_each_topic(context):
+    cluster = Cluster(context, ["moldau"] * 3).start()
+    moldau(cluster, "topic", "create", "even", "--replica-assignment", "1:2:3,2:3:1,3:1:2")
+    moldau(cluster, "topic", "create", "skewed", "--replica-assignment", ",".join(["1:2:3", "2:1:3"] * 3))
+    moldau(cluster, "reassign", "start", "--balance")
+    assert answer(cluster, "reassign", "plan", "--balance")["partitions"] == []
+    for topic, leaders in {"even": [1, 2, 3], "skewed": [1, 1, 2, 2, 3, 3]}.items():
+        assert sorted(p["replicas"][0] for p in answer(cluster, "topic", "describe", topic)[0]["partitions"]) == leaders
