@@ -16,7 +16,7 @@ struct ReplicaReport {
 
   // ---- its place in the partition's metadata
   bool member =
-      false;  // in the ISR, the ELR or the last known ELR: its log does not differ from the committed log
+      false;  // in the ISR, the ELR or the last known ELR: it was in sync, but may have lost records since
   bool clean = false;  // in the ISR or the ELR, and nothing shows that it has lost records
   bool in_isr = false;
   bool last_leader = false;
@@ -37,7 +37,7 @@ struct ReplicaReport {
   bool refuted =
       false;  // a member without a log, or without committed records that a better supported member has
 
-  bool has_status(ReportedLog::Status status) const { return log && log->status == status; }
+  bool has_status(LogStatus status) const { return log && log->status == status; }
   // A log that was shortened, or moved to a new disk, may still be the best one.
   bool can_lead() const { return active && (kept_log || (log && log->end > Offset(0))); }
   // The report normally comes with the next heartbeat.
