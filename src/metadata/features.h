@@ -65,6 +65,7 @@ inline constexpr int16_t kMoldauVersionWithClientReports =
     7;  // the reports from kClients on, and DescribeAcls' `check_access`
 inline constexpr int16_t kMoldauVersionWithConflicts = 8;   // defend committed records, and compare clocks
 inline constexpr int16_t kMoldauVersionWithHeaderSums = 9;  // keep the sums of batch headers in a manifest
+inline constexpr int16_t kMoldauVersionWithAges = 9;        // tell the age of unread records in ListOffsets
 
 // A broker registers with it if it has a store for tiered storage. Never finalized.
 inline constexpr std::string_view kTieredStoreFeature = "moldau.tiered.store";

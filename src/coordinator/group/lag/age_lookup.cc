@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/features.h"
+#include "metadata/safety_version.h"
 #include "protocol/messages/list_offsets.h"
 
 namespace moldau {
@@ -16,9 +16,7 @@ Duration leaders_share(Duration timeout) {
 
 bool may_report_ages(const ClusterImage& image, BrokerId id) {
   const BrokerRegistration* broker = image.broker(id);
-  if (!broker) return false;
-  const auto own = broker->features.find(kMoldauFeature);
-  return own != broker->features.end() && own->second.max_level >= kMoldauVersionWithClientReports;
+  return broker && moldau_version_of(broker->features) >= kMoldauVersionWithAges;
 }
 
 void add_lagging(const GroupSample::Topic& topic, const HighWatermarks& ends, const ClusterImage& image,
