@@ -35,7 +35,7 @@ struct Kind<protocol::IncrementalAlterConfigsRequest> {
     return entry.config_operation == static_cast<int8_t>(Operation::kDelete);
   }
   template <class Resource>
-  static bool cleans_up(const Resource& resource, bool /*is_registered*/) {
+  static bool cleans_up(const Resource& resource, bool /*is_fenced*/) {
     return !resource.configs.empty() && std::ranges::all_of(resource.configs, [](const auto& entry) {
       return may_be_null(entry) && (entry.name.ends_with(".replication.throttled.rate") ||
                                     entry.name == "replica.alter.log.dirs.io.max.bytes.per.second");
@@ -78,8 +78,8 @@ struct Kind<protocol::AlterConfigsRequest> {
     return false;
   }
   template <class Resource>
-  static bool cleans_up(const Resource& resource, bool is_registered) {
-    return resource.configs.empty() && !is_registered;
+  static bool cleans_up(const Resource& resource, bool is_fenced) {
+    return resource.configs.empty() && is_fenced;
   }
   template <class Resource>
   static Result<DynamicValues> broker_values(const Resource& resource, const ConfigValues*) {
@@ -203,10 +203,12 @@ class Preparation {
     if (!name.empty()) {
       const auto id = config::trim(name) == name ? config::parse_integer(name) : std::nullopt;
       if (!id) return invalid_request(fmt::format("Node id must be an integer, but it is: {}", name));
-      // Unlike in Kafka, any broker deletes another's throttles, or all keys of an id that is no longer registered.
-      // Neither needs validation, and that broker may never return to do it.
-      if (*id != self && image_.configs(ConfigType::kBroker, name) &&
-          Kind<Request>::cleans_up(resource, image_.broker(BrokerId(static_cast<int32_t>(*id))) != nullptr))
+      // Unlike in Kafka, any broker deletes another's throttles, or all keys of one that is fenced. Neither needs
+      // validation, and that broker may never return to do it.
+      const BrokerRegistration* other =
+          *id == self ? nullptr : image_.broker(BrokerId(static_cast<int32_t>(*id)));
+      if (other && image_.configs(ConfigType::kBroker, name) &&
+          Kind<Request>::cleans_up(resource, other->fenced))
         return {};
       if (*id != self)
         return invalid_request(fmt::format("Unexpected broker id, expected {}, but received {}", self, name));

@@ -141,7 +141,7 @@ class Decommission {
   Status finish(const DrainStep& step) {
     const std::string moved = count_phrase(std::ssize(times_moved_), "replica");
     if (step.kind == DrainStep::Kind::kFinished) {
-      forget_broker(cluster_, broker_, step.is_voter, warn_);
+      forget_broker(cluster_, broker_, warn_);
       session_.conclude(fmt::format("Broker {} is not registered.", broker_),
                         result("not registered", started_));
     } else if (options_.drain_only) {

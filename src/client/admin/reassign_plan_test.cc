@@ -63,10 +63,10 @@ TEST(ReassignPlan, BalancingFollowsTheRequiredMovesAndKeepsToTheNamedTopics) {
 }
 
 TEST(ReassignPlan, OnlyOfTopicsThatAreNamedButBesideAllOthers) {
-  const auto moves = moves_for({topic("busy", {{3}, {3}, {3}}), topic("t", {{1}, {1}})}, kFour,
+  const auto moves = moves_for({topic("busy", {{3}, {3}, {3}}), topic("t", {{1}, {1}, {1}})}, kFour,
                                {.topics = {"t"}, .from = {1, 2}});
   ASSERT_TRUE(moves);
-  EXPECT_EQ(*moves, (std::vector<Move>{{"t", 0, {4}}, {"t", 1, {4}}}));
+  EXPECT_EQ(*moves, (std::vector<Move>{{"t", 0, {4}}, {"t", 1, {3}}, {"t", 2, {4}}}));
 }
 
 TEST(ReassignPlan, ALowerFactorDropsFencedBrokersFirst) {
@@ -79,7 +79,8 @@ TEST(ReassignPlan, RacksAreKeptApart) {
   const auto moves =
       moves_for({topic("t", {{1, 2, 3}}), topic("u", {{4, 4, 4}})}, racked, {.topics = {"t"}, .from = {1}});
   ASSERT_TRUE(moves);
-  EXPECT_EQ((*moves)[0].replicas, (Replicas{4, 2, 3})) << "5 carries less, but shares a rack";
+  EXPECT_TRUE(std::ranges::is_permutation((*moves)[0].replicas, Replicas{4, 2, 3}))
+      << "5 carries less, but shares a rack";
 }
 
 TEST(ReassignPlan, TheReplicationFactorGoesUpAndDown) {

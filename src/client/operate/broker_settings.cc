@@ -38,7 +38,7 @@ Status alter_broker_list(Cluster& cluster, std::string_view key, config::Operati
 }
 
 // AlterConfigs replaces all keys. INVALID_REQUEST: the id has none, or the broker is not Moldau and changes only its own.
-Status delete_broker_configuration(Cluster& cluster, int32_t broker) {
+Status delete_all_keys(Cluster& cluster, int32_t broker) {
   const std::string name = std::to_string(broker);
   protocol::AlterConfigsRequest request;
   request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, {}});
@@ -66,7 +66,7 @@ void exclude_broker(Cluster& cluster, int32_t broker, const Warn& warn) {
                      kAutoHealExcludedBrokers, added.error().message));
 }
 
-void forget_broker(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn) {
+void forget_broker(Cluster& cluster, int32_t broker, const Warn& warn) {
   await_current_metadata(cluster);
   for (const std::string_view key : {kAutoHealExcludedBrokers, kDemotedBrokers}) {
     if (!read_broker_list(cluster, key).contains(broker)) continue;
@@ -74,8 +74,11 @@ void forget_broker(Cluster& cluster, int32_t broker, bool is_voter, const Warn& 
         !removed)
       warn(fmt::format("broker {} stays in {}: {}", broker, key, removed.error().message));
   }
-  if (is_voter) return;
-  if (const Status deleted = delete_broker_configuration(cluster, broker); !deleted)
+}
+
+void delete_dynamic_configuration(Cluster& cluster, int32_t broker, const Warn& warn) {
+  await_current_metadata(cluster);
+  if (const Status deleted = delete_all_keys(cluster, broker); !deleted)
     warn(fmt::format("a new broker {} would get the dynamic settings of this one: {}", broker,
                      deleted.error().message));
 }

@@ -12,8 +12,10 @@ using Warn = std::function<void(const std::string&)>;
 std::set<int32_t> excluded_brokers(Cluster& cluster);
 // Adds the broker to that list, so that neither healing nor another drain fills it. The drain works without that.
 void exclude_broker(Cluster& cluster, int32_t broker, const Warn& warn);
-// For a broker that is not registered: ends its exclusion and its demotion, and deletes its dynamic configuration, so that
-// a new broker can use the id. A voter keeps the configuration. Each failure is a warning.
-void forget_broker(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn);
+// These two let a new broker use the id. Each failure is a warning.
+// For a fenced broker, before it is unregistered: afterwards, the controller refuses to change its keys.
+void delete_dynamic_configuration(Cluster& cluster, int32_t broker, const Warn& warn);
+// Ends its exclusion and its demotion.
+void forget_broker(Cluster& cluster, int32_t broker, const Warn& warn);
 
 }  // namespace moldau::client

@@ -43,12 +43,13 @@ Result<std::vector<Move>> start_drain_moves(Cluster& cluster, const std::vector<
 }
 
 Status unregister_drained(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn) {
+  if (!is_voter) delete_dynamic_configuration(cluster, broker, warn);  // a controller uses the same keys
   TRY_ASSIGN(const auto reply, cluster.ask(protocol::UnregisterBrokerRequest{.broker_id = broker}));
   const auto error = static_cast<ErrorCode>(reply->error_code);
   if (error != ErrorCode::kNone && error != ErrorCode::kBrokerIdNotRegistered)
     return std::unexpected(
         answer_error(fmt::format("broker {}", broker), reply->error_code, reply->error_message));
-  forget_broker(cluster, broker, is_voter, warn);
+  forget_broker(cluster, broker, warn);
   return {};
 }
 

@@ -43,6 +43,7 @@ STEPS = [
     ("features upgrade", "--feature transaction.version=2", 0, "transaction.version"),
     ("controller status", "", 0, "active brokers"),
     ("controller partition", "orders 0", 0, "OnlinePartition"),
+    ("broker list", "", 0, "REPLICAS"),
     ("broker safe-to-stop", "1", 1, "needs 1 of 1 voters"),
     ("broker demote", "1 --timeout 2", 1, "still leads"),
     ("broker promote", "1", 0, "promoted"),
