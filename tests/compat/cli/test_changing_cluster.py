@@ -59,7 +59,8 @@ def change_all_else(cluster: Cluster, folder: pathlib.Path, ending: threading.Ev
                      f"produce {name} --partition 0", f"topic trim {name} --partition 0 --before 1 --yes",
                      f"group reset-offsets {name} --topic {name} --to-latest --execute", f"group delete-offsets {name} --topic {name}",
                      f"group reset-offsets {name} --topic t --to-earliest --execute", f"group delete {name}",
-                     f"acl add --allow-principal User:{name} --producer --topic t", f"acl remove --allow-principal User:{name} --producer --topic t --yes",
+                     f"acl add --allow-principal User:{name} --producer --topic t",
+                     f"acl remove --allow-principal User:{name} --producer --topic t --yes",
                      f"user set {name} --password-file {folder}/password", f"user delete {name}",
                      f"quota set --user {name} producer_byte_rate=1MB", f"quota delete --user {name} producer_byte_rate",
                      f"apply {folder}/cluster.yaml", f"topic delete {name} {name}-applied --yes"):
