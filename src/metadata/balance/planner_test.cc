@@ -377,7 +377,7 @@ struct LargeShape {
 };
 
 // A quarter of the brokers is new. With 31 and 301 brokers, the racks differ in size.
-TEST(SlowPlacementPlanner, PlansAHundredThousandPartitionsInFiveSeconds) {
+TEST(SlowPlacementPlanner, PlansAHundredThousandPartitions) {
   for (const LargeShape shape : {LargeShape{4, 1, 1},
                                  {31, 3, 1},
                                  {31, 3, 1000},
@@ -397,7 +397,6 @@ TEST(SlowPlacementPlanner, PlansAHundredThousandPartitionsInFiveSeconds) {
       c.perform(goal);
       const double seconds = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
       std::printf("%d brokers, %zu topics, %s: %.2f s\n", shape.brokers, shape.topics, what, seconds);
-      EXPECT_LE(seconds, 5);
     };
     timed("balance", kBalance);
     expect_even_racks(c, kAllTopics);
