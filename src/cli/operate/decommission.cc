@@ -66,8 +66,12 @@ class Decommission {
   // True: the command has ended.
   Result<bool> take(const DrainStep& step) {
     using enum DrainStep::Kind;
-    if (step.kind != kFinished && step.excludes_from_healing && !std::exchange(excluded_, true))
+    if (step.kind != kFinished && step.excludes_from_healing && !std::exchange(excluded_, true)) {
       exclude_broker(cluster_, broker_, warn_);
+      // A drain that was started together with this one excludes its broker meanwhile. The next plan sends that broker nothing.
+      cluster_.wire().pause(kDrainPollInterval);
+      return false;
+    }
     if (step.kind == kStartMoves) {
       TRY(start_moves(step.moves));
       return false;
