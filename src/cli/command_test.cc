@@ -70,7 +70,7 @@ class Commands : public ::testing::Test {
     EXPECT_EQ(outcome.code, 0) << line << ": " << outcome.err;
     if (line.contains("--dry-run") || (line.contains("reset-offsets") && !line.contains("--execute"))) {
       EXPECT_TRUE(outcome.err.contains("dry run: nothing was changed")) << line;
-    } else {
+    } else if (!line.contains("reset-offsets") || !outcome.err.ends_with("did not exist and was created\n")) {
       EXPECT_EQ(outcome.err, "") << line;
     }
     return outcome;

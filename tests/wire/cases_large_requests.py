@@ -123,7 +123,7 @@ class Target:
             "cluster_id": CLUSTER_ID, "broker_id": OTHER_NODE if registers else 1, "broker_epoch": self.broker_epoch if existing else -5,
             "controller_id": OTHER_NODE, "voter_id": 1, "leader_id": 1, "current_metadata_offset": 1 << 40,
             "listeners.name": "CONTROLLER", "leader_endpoints.name": "CONTROLLER", "host": "127.0.0.1", "port": self.node.controller_port,
-            "reached_leaders": 1,
+            "reached_leaders": 1, "unread_from": 0,
             **dict.fromkeys(("incarnation_id", "id", "log_dirs", "offline_log_dirs", "cordoned_log_dirs", "voter_directory_id",
                              "synced_incarnations"), DIRECTORY),
         }

@@ -122,6 +122,10 @@ TEST(Durability, a_leader_does_not_deny_an_epoch_that_damage_may_hide) {
     b.apply();
   }
   const int64_t batch_bytes = b.partition("t")->log().size() / 6;
+  b.close();
+  for (const std::string file :
+       {"manifest", "leader-epoch-checkpoint"})  // so the epochs are rebuilt from the batches
+    ASSERT_TRUE(b.disk().remove("/data/t-0/" + file));
   for (const int batch : {2, 3})
     b.disk().flip_bit("/data/t-0/00000000000000000000.log", (batch * batch_bytes) + 30, 0);
   b.add_replica("t", BrokerId(2));

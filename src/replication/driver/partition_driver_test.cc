@@ -152,7 +152,12 @@ TEST(PartitionDriver, AfterARollbackOnlyAGapOfCompactionSetsALogAside) {
 TEST(PartitionDriver, AFollowerWithOnlyRemoteRecordsDoesNotStartOver) {
   BrokerBench b(4);
   b.host_topic("t", 1, BrokerId(2));
-  b.wait([&] { return b.partition("t") != nullptr && !b.partition("t")->log().flushing(); });
+  b.wait([&] {  // until the start has stored the replica's status
+    const auto partition = b.partition("t");
+    return partition &&
+           partition->log().parts().durable.damage_version == partition->log().damage().version() &&
+           partition->log().works_outstanding() == 0;
+  });
   BatchBuilder after_gap({.base_offset = Offset(7)});
   after_gap.add(1, std::nullopt, std::nullopt);
   b.on_partition("t", [&](Partition& partition, io::Task done) {

@@ -119,7 +119,10 @@ class MoveWorld {
   }
   // From `first` on.
   void expect_acked_records(Offset first = Offset(0)) {
-    ASSERT_TRUE(partition());
+    // A move that has resumed may be between its two renames, when the partition serves no reader.
+    ASSERT_TRUE(world.run_until(
+        [&] { return partition() && !node->disk().files_below(partition()->log().directory()).empty(); },
+        10s));
     Log& log = partition()->log();
     for (auto at = acked.lower_bound(first); at != acked.end(); ++at) {
       const ReadRequest request{.offset = at->first, .min_one_message = true, .upper_bound = log.log_end()};
