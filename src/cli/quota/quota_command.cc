@@ -14,6 +14,7 @@
 #include "cli/usage/sizes.h"
 #include "client/access/quotas.h"
 #include "client/access/unmatched.h"
+#include "client/admin/assignments.h"
 #include "config/suggestion.h"
 #include "io/ip_address.h"
 #include "security/quota/client_quota.h"
@@ -132,6 +133,8 @@ Status set_quotas(Session& session, const QuotaOptions& options) {
 
 Status delete_quotas(Session& session, const QuotaOptions& options) {
   TRY(require_entity(options.entity));
+  await_current_metadata(
+      session.cluster);  // this broker may not know yet what a `quota set` has just written
   TRY_ASSIGN(StoredQuotas stored, read_quotas(session.cluster, options.entity));
   const auto& values = stored[options.entity];
   for (const std::string& key : options.arguments) {
