@@ -174,15 +174,7 @@ std::string why_voter_lags(const QuorumView& quorum, const QuorumMember& voter) 
       voter.id);
 }
 
-}  // namespace
-
-Verdict judge_health(const ClusterState& state) {
-  Verdict verdict;
-  add_stalled_disks(verdict, state);
-  add_degraded_brokers(verdict, state);
-  for (const QuorumMember& member : state.quorum.members)
-    if (member.is_voter && !member.caught_up)
-      verdict.reasons.push_back({"lagging_voter", why_voter_lags(state.quorum, member)});
+void add_brokers_that_are_not_up(Verdict& verdict, const ClusterState& state) {
   for (const auto& [id, broker] : state.brokers) {
     switch (broker.condition) {
       case BrokerCondition::kUp: break;
@@ -203,6 +195,18 @@ Verdict judge_health(const ClusterState& state) {
         break;
     }
   }
+}
+
+}  // namespace
+
+Verdict judge_health(const ClusterState& state) {
+  Verdict verdict;
+  add_stalled_disks(verdict, state);
+  add_degraded_brokers(verdict, state);
+  for (const QuorumMember& member : state.quorum.members)
+    if (member.is_voter && !member.caught_up)
+      verdict.reasons.push_back({"lagging_voter", why_voter_lags(state.quorum, member)});
+  add_brokers_that_are_not_up(verdict, state);
   add_tls_failures(verdict, state, std::nullopt);
   for (const auto& [node, report] : state.storage)
     for (const std::string& message : report.stuck_replicas)

@@ -329,8 +329,8 @@ TEST(PlacementPlanner, AChangedFactorCopiesOnlyWhatItAddsAndKeepsTheTopicEven) {
 // As healing plans.
 TEST(PlacementPlanner, WithoutReorderingANewBrokerGetsItsShareOfEachTopicsReplicasAndLeaders) {
   PlannedCluster c(4, 1);
-  std::vector<Replicas> striped;
-  for (int32_t i = 0; i < 12; ++i) striped.push_back({i % 3, (i + 1) % 3});
+  std::vector<Replicas> striped(12);
+  for (int32_t i = 0; i < 12; ++i) striped[i] = {i % 3, (i + 1) % 3};
   for (int32_t id = 0; id < 3; ++id) {
     c.add_topic(striped);
     c.brokers[id].role = BrokerRole::kGives;
@@ -387,7 +387,7 @@ TEST(SlowPlacementPlanner, PlansAHundredThousandPartitions) {
                                  {300, 1, 100'000},
                                  {301, 3, 100'000}}) {
     PlannedCluster c(shape.brokers, shape.racks);
-    std::mt19937 random(1);
+    std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): runs must repeat
     Replicas old(shape.brokers * 3 / 4);
     std::iota(old.begin(), old.end(), 0);
     for (size_t topic = 0; topic < shape.topics; ++topic)
