@@ -3,7 +3,7 @@
 import time
 
 from compat.console.pages import console_of, follow, picture, region, three_nodes
-from compat.groups.cases_group_metrics import become_member, commit_all
+from compat.groups.members import become_member, commit_all
 from harness import rdkafka
 from harness.batches import batch
 from harness.browser import expect

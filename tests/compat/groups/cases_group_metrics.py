@@ -1,11 +1,12 @@
 """What an operator sees of consumer groups: their lag in /metrics, and their rebalances in the log."""
 import time
 
+from compat.groups.members import become_member, commit_all
 from harness.admin_port import group_series, metrics
 from harness.batches import batch
-from harness.bodies_groups import commit, join, leave, sync
+from harness.bodies_groups import leave
 from harness.cases import case
-from harness.client import Connection, call
+from harness.client import call
 from harness.cluster import Cluster, stalled
 from harness.coordinators import coordinator
 from harness.topics import OFFSETS, append, create_on, delete_on
@@ -27,21 +28,6 @@ def expected_series(group, offsets, ends, members=0):
     if None not in ends:
         series["lag_sum" + topic] = sum(ends) - sum(offsets)
     return {"kafka_consumergroup_" + name: value for name, value in series.items()}
-
-
-def commit_all(node, group, offsets):
-    def stored():
-        response = call(node.port, "OffsetCommit", 7, commit(group, "t", list(enumerate(offsets))))
-        return not any(p["error_code"] for p in response["topics"][0]["partitions"])
-    wait_until(stored, 60, f"a commit of {group}")
-
-
-def become_member(node, group):
-    with Connection(node.port) as connection:
-        member = connection.call("JoinGroup", 9, join(group), "shop")["member_id"]
-        joined = connection.call("JoinGroup", 9, join(group, member, session=600_000), "shop")
-        assert connection.call("SyncGroup", 5, sync(group, joined["generation_id"], member), "shop")["error_code"] == 0
-    return member
 
 
 @case()

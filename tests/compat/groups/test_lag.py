@@ -3,7 +3,7 @@
 import time
 
 import pytest
-from compat.groups.cases_group_metrics import commit_all
+from compat.groups.members import commit_all
 from compat.tiered.support import TIERED, bucket, tiered_cluster, value, wait_until_remote
 from harness import bodies
 from harness.admin_port import metrics
