@@ -33,13 +33,6 @@ void CheckpointWriter::write(const std::set<CheckpointKind>& kinds, io::Task don
 void CheckpointWriter::begin_round() {
   if (next_.done.empty() || std::exchange(in_round_, true)) return;
   const auto round = std::make_shared<Round>(std::exchange(next_, {}));
-  if (!baseline_.empty() && round->kinds == std::set{CheckpointKind::kHighWatermark})
-    survey_watermarks(round);
-  else
-    survey_offsets(round);
-}
-
-void CheckpointWriter::survey_offsets(const std::shared_ptr<Round>& round) {
   const auto read = [](PartitionLane& lane) {
     std::vector<Offsets> all;
     all.reserve(lane.size());
@@ -53,96 +46,9 @@ void CheckpointWriter::survey_offsets(const std::shared_ptr<Round>& round) {
       [this, round](LaneOffsets lanes) { write_round(round, std::move(lanes)); });
 }
 
-void CheckpointWriter::survey_watermarks(const std::shared_ptr<Round>& round) {
-  const auto read = [](PartitionLane& lane) {
-    Watermarks out;
-    out.all.reserve(lane.size());
-    lane.for_each([&](const std::shared_ptr<Partition>& partition) {
-      const PartitionCheckpoint::Offsets now = partition->checkpoint().offsets();
-      out.all.push_back({partition->identity().id, now.high_watermark});
-      out.awaited = out.awaited || now.request != 0;
-    });
-    return out;
-  };
-  survey_lanes<Watermarks>(p_.lane, p_.partitions, stall_timer_, read, [this, round](LaneWatermarks lanes) {
-    if (!running_) return end_round(*round);
-    const auto changes = changes_since_baseline(lanes);
-    if (!changes) return survey_offsets(round);
-    for (size_t i = 0; i < lanes.size(); ++i) baseline_[i] = std::move(lanes[i]->all);
-    write_roots(round, [&](size_t root, auto done) {
-      p_.files.update(root, CheckpointKind::kHighWatermark, (*changes)[root], std::move(done));
-    });
-  });
-}
-
-// Whether the high watermark files need entries that no open log supplies.
-bool CheckpointWriter::has_extra_entries() const {
-  for (size_t root = 0; root < roots_.size(); ++root)
-    if (!p_.unchecked_high_watermarks(root).empty()) return true;
-  return false;
-}
-
-// Empty unless the files get exactly one entry for each partition of the lanes.
-std::vector<std::vector<CheckpointWriter::Watermark>> CheckpointWriter::baseline_of(
-    const LaneOffsets& lanes) const {
-  if (has_extra_entries()) return {};
-  std::vector<std::vector<Watermark>> out;
-  for (const auto& lane : lanes) {
-    if (!lane) return {};
-    out.emplace_back().reserve(lane->size());
-    for (const Offsets& offsets : *lane) {
-      if (!p_.replicas.hosted(offsets.id) || p_.moves.checkpointed_root(offsets.id)) return {};
-      out.back().push_back({offsets.id, offsets.now.high_watermark});
-    }
-  }
-  return out;
-}
-
-// False if the partition is not hosted, or a file has no entry for it yet.
-bool CheckpointWriter::add_change(const Watermark& now, std::vector<OffsetCheckpoint>& changes) const {
-  const HostedLog* hosted = p_.replicas.hosted(now.id);
-  if (!hosted) return false;
-  const LogName name(hosted->topic, now.id.partition);
-  for (const size_t root : roots_of(now.id, *hosted)) {
-    if (!p_.files.find(root, CheckpointKind::kHighWatermark, name)) return false;
-    changes[root][name] = now.offset;
-  }
-  return true;
-}
-
-// By root. nullopt: more than offsets has changed, a lane is stalled, or a partition waits for the round.
-std::optional<std::vector<OffsetCheckpoint>> CheckpointWriter::changes_since_baseline(
-    const LaneWatermarks& lanes) const {
-  if (has_extra_entries()) return std::nullopt;
-  std::vector<OffsetCheckpoint> changes(roots_.size());
-  size_t partitions = 0, entries = 0;
-  for (size_t lane = 0; lane < lanes.size(); ++lane) {
-    const std::vector<Watermark>& before = baseline_[lane];
-    if (!lanes[lane] || lanes[lane]->awaited || lanes[lane]->all.size() != before.size()) return std::nullopt;
-    partitions += before.size();
-    for (size_t i = 0; i < before.size(); ++i) {
-      const Watermark& now = lanes[lane]->all[i];
-      if (now.id != before[i].id) return std::nullopt;
-      if (now.offset != before[i].offset && !add_change(now, changes)) return std::nullopt;
-    }
-  }
-  // If a log was created again, Checkpoints::forget() has removed its entry, and the counts differ.
-  for (size_t root = 0; root < roots_.size(); ++root)
-    entries += p_.files.of(root, CheckpointKind::kHighWatermark).size();
-  if (entries != partitions || p_.replicas.count(LogState::kHosted) != partitions) return std::nullopt;
-  return changes;
-}
-
 void CheckpointWriter::write_round(const std::shared_ptr<Round>& round, LaneOffsets lanes) {
   if (!running_) return end_round(*round);
-  auto baseline = baseline_of(lanes);
   auto all = contents(*round, std::move(lanes));
-  if (round->kinds.contains(CheckpointKind::kHighWatermark)) baseline_ = std::move(baseline);
-  write_roots(round,
-              [&](size_t root, auto done) { p_.files.write(root, std::move(all[root]), std::move(done)); });
-}
-
-void CheckpointWriter::write_roots(const std::shared_ptr<Round>& round, const WriteRoot& write) {
   round->written.resize(roots_.size());
   stall_timer_ =
       p_.lane.after(kStalledAfter, [this, weak = std::weak_ptr(round)] { end_round(*weak.lock()); });
@@ -151,7 +57,7 @@ void CheckpointWriter::write_roots(const std::shared_ptr<Round>& round, const Wr
       on_written(*round, root, Checkpoints::Written::kNo);
       continue;
     }
-    write(root, [this, round, root](Checkpoints::Written written) {
+    p_.files.write(root, std::move(all[root]), [this, round, root](Checkpoints::Written written) {
       roots_[root].writing = false;
       on_written(*round, root, written);
     });
@@ -244,7 +150,6 @@ void CheckpointWriter::end_round(Round& round) {
     again = again || (!roots_[root].written && !p_.directories.failed(root));
   }
   stall_timer_.cancel();
-  if (again) baseline_.clear();
   if (again && running_)
     retry_timer_ = p_.lane.after(from_ms(kRetryAfterShortageMs), [this] { write_all([] {}); });
   for (io::Task& done : callbacks) done();

@@ -4,9 +4,6 @@
 // One round at a time. A round does not wait for a lane or a directory that is stalled: the partitions of such a lane keep the
 // offsets that the files have, and such a directory is left out until its write has returned. What was left out or has failed is
 // tried again every second.
-//
-// A round for high watermarks alone, which a busy broker has every 5 s, compares them with those of the last such round and updates
-// only the entries that differ. It rebuilds the files' content if anything else has changed: see changes_since_baseline().
 #pragma once
 #include <functional>
 #include <memory>
@@ -56,15 +53,6 @@ class CheckpointWriter {
     std::vector<size_t> roots{};  // its own, then the target of its move
   };
   using LaneOffsets = std::vector<std::optional<std::vector<Offsets>>>;
-  struct Watermark {
-    TopicPartition id;
-    Offset offset;
-  };
-  struct Watermarks {  // of one lane, in its order
-    std::vector<Watermark> all;
-    bool awaited = false;  // a partition waits for a checkpoint
-  };
-  using LaneWatermarks = std::vector<std::optional<Watermarks>>;
   struct Round {
     std::set<CheckpointKind> kinds;
     std::vector<io::Task> done;
@@ -79,15 +67,7 @@ class CheckpointWriter {
   };
 
   void begin_round();
-  void survey_offsets(const std::shared_ptr<Round>& round);
-  void survey_watermarks(const std::shared_ptr<Round>& round);
   void write_round(const std::shared_ptr<Round>& round, LaneOffsets lanes);
-  using WriteRoot = std::function<void(size_t root, std::move_only_function<void(Checkpoints::Written)>)>;
-  void write_roots(const std::shared_ptr<Round>& round, const WriteRoot& write);
-  bool has_extra_entries() const;
-  std::vector<std::vector<Watermark>> baseline_of(const LaneOffsets& lanes) const;
-  bool add_change(const Watermark& now, std::vector<OffsetCheckpoint>& changes) const;
-  std::optional<std::vector<OffsetCheckpoint>> changes_since_baseline(const LaneWatermarks& lanes) const;
   std::vector<Checkpoints::Content> kept_contents(const Round& round, const LaneOffsets& lanes) const;
   std::vector<Checkpoints::Content> contents(Round& round, LaneOffsets lanes) const;
   std::vector<size_t> roots_of(const TopicPartition& id, const HostedLog& log) const;
@@ -98,8 +78,6 @@ class CheckpointWriter {
   Parts p_;
   std::vector<Root> roots_;
   Round next_;
-  // By lane: exactly the entries of the high watermark files. Empty: not known.
-  std::vector<std::vector<Watermark>> baseline_;
   bool running_ = false;
   bool in_round_ = false;
   io::Timer stall_timer_;

@@ -52,18 +52,6 @@ void Checkpoints::write(size_t root, Content now, std::move_only_function<void(W
   state->finish_one();
 }
 
-void Checkpoints::update(size_t root, CheckpointKind kind, const OffsetCheckpoint& changes,
-                         std::move_only_function<void(Written)> done) {
-  if (directories_.failed(root)) return done(Written::kNo);
-  File& file = files_[root][kind];
-  bool changed = false;
-  for (const auto& [key, offset] : changes) changed |= std::exchange(file.content.at(key), offset) != offset;
-  store(root, kind, changed,
-        [this, root, is_retry = file.failed, done = std::move(done)](Status written) mutable {
-          done(outcome_of(root, written, is_retry));
-        });
-}
-
 Checkpoints::Written Checkpoints::outcome_of(size_t root, const Status& written, bool is_retry) {
   if (written) return Written::kYes;
   const Shortage shortage = directories_.shortage(root);

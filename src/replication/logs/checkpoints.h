@@ -36,9 +36,6 @@ class Checkpoints {
   // Writes those of the given kinds whose content differs.
   enum class Written { kYes, kDiskFull, kNo };
   void write(size_t root, Content now, std::move_only_function<void(Written)> done);
-  // Changes entries that the file has, and writes it if one differs.
-  void update(size_t root, CheckpointKind kind, const OffsetCheckpoint& changes,
-              std::move_only_function<void(Written)> done);
   // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge.
   void forget(size_t root, const std::vector<Key>& which, DataDirectories::Done done);
 
