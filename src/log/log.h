@@ -125,8 +125,8 @@ class Log {
   Status usable() const {
     return parts_.files.usable();
   }  // fails if the log is fenced, closed or half truncated
-  // Readers report to it, so it can be changed through a const log.
-  LogDamage& damage() const { return parts_.damage; }
+  const LogDamage& damage() const { return parts_.damage; }
+  LogDamage& damage() { return parts_.damage; }
   bool fenced() const { return parts_.files.fenced(); }
   const std::string& fenced_reason() const { return parts_.files.fenced_reason(); }
   // The cause of the KAFKA_STORAGE_ERROR that a call has just returned.

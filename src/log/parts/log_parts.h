@@ -65,7 +65,7 @@ struct LogParts {
 
   LogFiles files;
   LogOptions options;
-  mutable LogDamage damage;  // readers report to it
+  LogDamage damage;
   SegmentSet segments;
   EpochStore epochs;
   ProducerStore producers{files};
