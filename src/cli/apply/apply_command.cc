@@ -34,7 +34,7 @@ class FileApplier {
     std::vector<Error> errors;
     const ClusterSpec wanted = parse_spec(bytes, errors);
     TRY(report(errors, ErrorCode::kInvalidRequest));
-    warn(doubtful_names(wanted));
+    warn(suspicious_names(wanted));
     TRY(cluster_.learn_brokers());
     TRY(report(apply_despite_races(wanted)));
     if (!options_.dry_run) {

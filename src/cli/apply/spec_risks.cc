@@ -163,7 +163,7 @@ Status check_placement(const ClusterSpec::ResourceName& name, const ClusterSpec&
 
 }  // namespace
 
-SpecWarnings doubtful_names(const ClusterSpec& wanted) {
+SpecWarnings suspicious_names(const ClusterSpec& wanted) {
   SpecWarnings all;
   add_near_misses(all, wanted);
   for (const auto& [name, resource] : wanted.resources) {

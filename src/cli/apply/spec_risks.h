@@ -9,7 +9,7 @@ namespace moldau::cli {
 using SpecWarnings = std::set<std::pair<size_t, std::string>>;  // each with its line
 
 // Unknown keys, and rules and users that probably match no client.
-SpecWarnings doubtful_names(const ClusterSpec& wanted);
+SpecWarnings suspicious_names(const ClusterSpec& wanted);
 
 // The changes after which the cluster may lose or delete records that it would have kept. They include a new topic with one
 // replica among several brokers, as the export of a single node has it.

@@ -41,7 +41,7 @@ void warn_of_local_groups(Session& session, const MirrorStatus& status) {
         group));
 }
 
-// The policy is empty while the source's is in doubt. A wrong guess would delete records, so the operator must choose.
+// The policy is empty while the source's is not known for sure. A wrong guess would delete records, so the operator must choose.
 void warn_of_empty_policies(Session& session, const MirrorStatus& stopped) {
   std::vector<client::ConfigResource> topics;
   topics.reserve(stopped.topics.size());

@@ -145,7 +145,7 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
                                .turned_off = may_have_been_tiered(image, topic),
                                .recovered = may_have_lost_tiering(
                                    image, topic, out.mirror ? out.mirror->base_epoch : LeaderEpoch(0))});
-  // After decide_tiering(), because this pause does not put the tiering configuration in doubt.
+  // After decide_tiering(), because this pause does not mean that the tiering configuration may be wrong.
   if (out.mirror && is_failed_copy(*out.mirror, image.topic(topic))) out.log.cleanup_paused = true;
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));

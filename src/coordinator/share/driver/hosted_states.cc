@@ -25,7 +25,7 @@ bool was_elected_uncleanly(const ClusterImage& image, PartitionId index) {
 
 void HostedStates::execute(ShardOperation& operation, ShareStateAction action, const SharePartitionKey& key,
                            const ShareState& given, ShardReply<ShareState> reply) {
-  if (const ErrorCode error = restart_if_doubted(operation, key); error != ErrorCode::kNone)
+  if (const ErrorCode error = restart_if_position_lost(operation, key); error != ErrorCode::kNone)
     return operation.respond<ShareState>(std::move(reply), fail(storing_error(error)));
   const PartitionRegistration* partition = image_->partition(key.partition);
   // With an older leader epoch, the leader would conclude that its log has lost the records before the new start offset.
@@ -92,19 +92,21 @@ void HostedStates::on_loaded(ShardOperation& operation, const ImageChange& chang
   image_ = change.image;
   if (was_elected_uncleanly(*image_, partition_))
     for (const auto& [key, entry] : shard_.entries())
-      if (entry.state.start_offset < Offset(0)) doubted_.insert(key);
-  restart_doubted(operation);
+      if (entry.state.start_offset < Offset(0)) maybe_lost_positions_.insert(key);
+  restart_lost_positions(operation);
   remove_deleted_topics(operation);
 }
 
-void HostedStates::restart_doubted(ShardOperation& operation) {
-  while (!doubted_.empty())
-    if (restart_if_doubted(operation, SharePartitionKey(*doubted_.begin())) != ErrorCode::kNone) return;
+void HostedStates::restart_lost_positions(ShardOperation& operation) {
+  while (!maybe_lost_positions_.empty())
+    if (restart_if_position_lost(operation, SharePartitionKey(*maybe_lost_positions_.begin())) !=
+        ErrorCode::kNone)
+      return;
 }
 
 // The leader would choose the first position again, and `latest` would skip the waiting jobs.
-ErrorCode HostedStates::restart_if_doubted(ShardOperation& operation, const SharePartitionKey& key) {
-  if (!doubted_.contains(key)) return ErrorCode::kNone;
+ErrorCode HostedStates::restart_if_position_lost(ShardOperation& operation, const SharePartitionKey& key) {
+  if (!maybe_lost_positions_.contains(key)) return ErrorCode::kNone;
   ErrorCode error = ErrorCode::kNone;
   if (const auto at = shard_.entries().find(key); at != shard_.entries().end()) {
     const ShareState first{at->second.state.state_epoch, at->second.state.leader_epoch, Offset(0), 0};
@@ -113,13 +115,13 @@ ErrorCode HostedStates::restart_if_doubted(ShardOperation& operation, const Shar
     operation.when_durable([](ErrorCode /*error*/) {});
     unsynced_[key] = ++sync_requests_;
   }
-  if (error == ErrorCode::kNone) doubted_.erase(key);
+  if (error == ErrorCode::kNone) maybe_lost_positions_.erase(key);
   return error;
 }
 
 void HostedStates::on_image(ShardOperation& operation, const ImageChange& change) {
   image_ = change.image;
-  restart_doubted(operation);  // the ISR may have been too small
+  restart_lost_positions(operation);  // the ISR may have been too small
   const auto is_deletion = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kDeleted; };
   const bool resumes = pauses_cleanup(*change.delta->before) && !pauses_cleanup(*image_);
   if (resumes || std::ranges::any_of(change.delta->topics, is_deletion)) remove_deleted_topics(operation);

@@ -50,8 +50,8 @@ class HostedStates final : public Shard {
  private:
   ErrorCode store(ShardOperation& operation, std::vector<CoordinatorRecord> records);
   void after_change(ShardOperation& operation);
-  void restart_doubted(ShardOperation& operation);
-  ErrorCode restart_if_doubted(ShardOperation& operation, const SharePartitionKey& key);
+  void restart_lost_positions(ShardOperation& operation);
+  ErrorCode restart_if_position_lost(ShardOperation& operation, const SharePartitionKey& key);
   void remove_deleted_topics(ShardOperation& operation);
   void write_cold_snapshots(ShardOperation& operation);
   void prune(ShardOperation& operation);
@@ -62,10 +62,10 @@ class HostedStates final : public Shard {
   StateShard shard_;
   std::shared_ptr<const ClusterImage> image_;
   std::optional<Instant> removal_at_, cold_at_, prune_at_;
-  Offset cold_before_{0};                           // the log end offset when cold_at_ was set
-  std::optional<Offset> log_start_;                 // empty until a record is replayed
-  std::map<SharePartitionKey, uint64_t> unsynced_;  // with the number of their latest request
-  std::set<SharePartitionKey> doubted_;             // the log may have lost their first position
+  Offset cold_before_{0};                             // the log end offset when cold_at_ was set
+  std::optional<Offset> log_start_;                   // empty until a record is replayed
+  std::map<SharePartitionKey, uint64_t> unsynced_;    // with the number of their latest request
+  std::set<SharePartitionKey> maybe_lost_positions_;  // the log may have lost their first position
   uint64_t sync_requests_ = 0;
   bool pruning_ = false;
   int64_t counted_partitions_ = 0;  // this shard's part of counts_.partitions

@@ -268,7 +268,7 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
   RetentionPlan plan = at_disabling_ ? plan_disabling(view, table, *at_disabling_, expiry_ms, batch)
                                      : plan_retention(noted, table, expiry_ms, batch);
   if (ms_between(expiry_ms, context_.lane.clock().wall_ms()) > ComparedClock::kToleranceMs)
-    wake_within(context_.options.task_interval);  // this node's clock is in doubt
+    wake_within(context_.options.task_interval);  // this node's clock may be wrong
   else if (plan.next_ms)
     wake_at(*plan.next_ms);
   if (plan.awaits_replicas)
