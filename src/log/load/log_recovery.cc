@@ -308,10 +308,12 @@ JudgeRules LogLoader::recovery_rules(size_t index, LeaderEpoch epoch_before) con
   if (listed && listed->header_sum && listed->header_sum->offsets == manifest.end_of(*listed) - rules.base)
     rules.gapless_end = manifest.end_of(*listed);
   if (index + 1 < log_.segments.count()) return rules;
-  const bool has_listed_end =
-      listed && listed == &manifest.segments.back() && listed->size == log_.segments[index].size;
-  rules.end = ends_at_witness() || (has_listed_end && manifest.end == plan_.known_end) ? plan_.known_end
-                                                                                       : kBeyondAnyOffset;
+  // The manifest and the journal's mark each give the end offset of a last segment with a certain size.
+  const auto now = std::tuple(rules.base, log_.segments[index].size, plan_.known_end);
+  const bool has_recorded_end = (listed && listed == &manifest.segments.back() &&
+                                 now == std::tuple(listed->base, listed->size, manifest.end)) ||
+                                now == std::tuple(replayed_.segment, replayed_.size, replayed_.end);
+  rules.end = ends_at_witness() || has_recorded_end ? plan_.known_end : kBeyondAnyOffset;
   return rules;
 }
 

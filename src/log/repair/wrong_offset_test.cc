@@ -1,4 +1,5 @@
 // No checksum covers a batch's base offset, and a search by offset trusts it.
+#include "log/journal/journal_format.h"
 #include "log/testdata/harmed_log.h"
 
 namespace moldau {
@@ -39,6 +40,17 @@ TEST(WrongOffsetTest, ATruncationIntoAGapNoticesABatchThatWasRaisedOutOfItsSegme
                    position + kLowestOffsetByte, 4);
   ASSERT_TRUE(f.detached([&](Log& log) { return log.truncate_to(Offset(5), f.now); }));
   EXPECT_TRUE(f.log->damage().contains(Offset(1)));
+}
+
+TEST(WrongOffsetTest, TheMarkOfAReplayedJournalShowsARaisedLastBatch) {
+  test::HarmedLog h(/*flushed=*/false, /*segment_batches=*/40);
+  const ReplayedMark mark{h.end, h.log->active_base(), h.log->segments().back().size};
+  ASSERT_TRUE(
+      h.disk->open(std::string(test::kDirectory) + "/" + replayed_mark_name(make_journal_token(1), mark),
+                   io::OpenMode::kCreate));
+  h.flip(39, kLowestOffsetByte - 1);
+  ASSERT_TRUE(h.open(Offset(0)));
+  EXPECT_LE(h.log->log_end(), h.end);
 }
 
 TEST(WrongOffsetTest, KnownDamageHidesNoMovedBatchFromARead) {
