@@ -328,16 +328,15 @@ class ReassignmentStart {
   void check_targets_reached() {
     const auto view = read_assignments(cluster_);
     if (!view) return;
-    MoveWish wish = wish_of(options_);
-    wish.goal = {};
     MoveTargets misplaced;
-    const auto rest = plan_moves(view->targets(), view->brokers, wish);
+    const auto rest = plan_moves(view->targets(), view->brokers, wish_of(options_),
+                                 planned_.samples ? &*planned_.samples : nullptr);
     for (const Move& move : rest ? std::span(rest->moves) : std::span<const Move>())
       misplaced[{move.topic, move.partition}];
     for (const auto& [name, replicas] : targets_) {
       const PartitionInfo* now = find_partition(view->topics, name.first, name.second);
       if (!now || std::ranges::is_permutation(now->replicas, replicas)) continue;
-      if (options_.file.empty() && rest && !misplaced.contains(name) && !is_unmoved(name.first, *now))
+      if (options_.file.empty() && rest && (!misplaced.contains(name) || was_rebalanced(name.first, *now)))
         continue;
       session_.failed(
           {ErrorCode::kNoReassignmentInProgress,
@@ -346,11 +345,10 @@ class ReassignmentStart {
     }
   }
 
-  bool is_unmoved(const std::string& topic, const PartitionInfo& now) const {
+  // Another balance has chosen other brokers. A new plan may still move the partition, because topics come and go.
+  bool was_rebalanced(const std::string& topic, const PartitionInfo& now) const {
     const PartitionInfo* before = find_partition(planned_.view.topics, topic, now.index);
-    return options_.balance && before && std::ranges::all_of(now.replicas, [&](int32_t id) {
-             return std::ranges::count(before->replicas, id) > 0;
-           });
+    return options_.balance && before && !std::ranges::is_permutation(now.replicas, before->replicas);
   }
 
   Session& session_;

@@ -1,10 +1,27 @@
 """The throttle of `moldau reassign start`, while the cluster changes."""
 import concurrent.futures
+import json
 
+import pytest
+from harness.batches import batch
 from harness.cluster import Cluster
 from harness.commands import at_terminal, moldau, moldau_json
-from harness.topics import create_on
+from harness.topics import append, create_on
 from harness.waiting import wait_until
+
+
+@pytest.mark.parametrize("is_replaced", [False, True])
+def test_a_balance_whose_move_is_undone_fails_only_if_it_is_still_needed(context, is_replaced):
+    broker = Cluster(context, ["moldau"] * 2, overrides={"replica.fetch.max.bytes": "1024"}).start().brokers[1]
+    create_on(broker, "t", [1], [1])
+    for partition in (0, 1) * 20:
+        append(broker, "t", batch([b"x" * 50_000]), partition)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        balance = pool.submit(moldau, broker, "reassign", "start", "--balance", "--throttle", "1000", check=False)
+        moving = wait_until(lambda: moldau_json(broker, "reassign list"), 30, "the move")[0]["partition"]
+        plan = [{"topic": "t", "partition": moving, "replicas": [1]}] + [{"topic": "t", "partition": 1 - moving, "replicas": [2]}] * is_replaced
+        moldau(broker, "reassign", "start", "--file", "-", input=json.dumps({"partitions": plan}).encode())
+        assert balance.result().returncode == (0 if is_replaced else 1), balance.result()
 
 
 def test_a_repeated_start_sets_its_rate_and_fails_if_the_move_is_cancelled(context):
