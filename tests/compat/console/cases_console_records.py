@@ -289,7 +289,7 @@ def console_lists_consumers_and_changes_groups(context):
         expect(lags).to_have_text(["8", "10"])
         follow(page, "orders")
         follow(page, "Consumers")
-        expect(lags).to_contain_text(["18", "1"])
+        expect(page.locator("tbody td:nth-child(2)")).to_contain_text(["18", "1"])
         picture(page, "consumers")
         follow(page, "Groups")
         expect(names).to_have_text(["audit", "new", "payroll", slow])
