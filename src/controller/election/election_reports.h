@@ -38,8 +38,11 @@ struct ReplicaReport {
       false;  // a member without a log, or without committed records that a better supported member has
 
   bool has_status(LogStatus status) const { return log && log->status == status; }
-  // A log that was shortened, or moved to a new disk, may still be the best one.
-  bool can_lead() const { return active && (kept_log || (log && log->end > Offset(0))); }
+  // A log that was shortened, or moved to a new disk, may still be the best one. A power loss can shorten all logs to nothing.
+  bool can_lead() const {
+    return active &&
+           (kept_log || (log && log->end > Offset(0)) || (lost_in_place && has_status(LogStatus::kShort)));
+  }
   // The report normally comes with the next heartbeat.
   bool is_report_due() const { return !log && can_lead(); }
 };
