@@ -23,12 +23,13 @@ TEST(SeedHooks, LimitIsFixedForOneSeedAndVariesBetweenSeeds) {
   EXPECT_EQ(SimulationHooks::installed, nullptr);
 }
 
+// It uses a path of the product. One of its own would count as never reached by the seeds of this program.
 TEST(SeedHooks, PathIsReportedUntilItIsReached) {
   RareEvents rare;
   const SeedHooks hooks(1, 0, rare);
-  EXPECT_EQ(std::ranges::count(never_reached(rare.counts()), "path: example"), 1);
-  reached<"example">();
-  EXPECT_EQ(std::ranges::count(never_reached(rare.counts()), "path: example"), 0);
+  EXPECT_EQ(std::ranges::count(never_reached(rare.counts()), "path: unclean recovery"), 1);
+  reached<"unclean recovery">();
+  EXPECT_EQ(std::ranges::count(never_reached(rare.counts()), "path: unclean recovery"), 0);
 }
 
 }  // namespace
