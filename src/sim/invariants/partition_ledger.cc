@@ -93,6 +93,7 @@ bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   sight.epoch_entries = static_cast<int64_t>(log.leader_epochs().entries().size());
   sight.log_start = log.log_start().value;
   sight.local_start = log.local_start().value;
+  sight.active_base = log.active_base().value;
   const bool log_changed = before.partition != &partition || sight.log_end != log.log_end().value;
   sight.log_end = log.log_end().value;
   if (broker == victim_) {

@@ -33,6 +33,7 @@ struct ReplicaSight {
   int64_t epoch_entries = 0;
   int64_t log_start = -1;
   int64_t local_start = -1;
+  int64_t active_base = -1;
   int64_t log_end = -1;
   PartitionEpoch partition_epoch{-1};
   size_t maximal = 0;

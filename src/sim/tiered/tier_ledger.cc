@@ -84,8 +84,12 @@ bool TierLedger::is_needed(const std::string& key) const {
   const auto& replicas = invariants_.partitions().at(id).replicas();
   const auto leader = replicas.find(registration->leader);
   const Segment& segment = partitions_.at(id).segments.at(parsed->segment_id);
-  return leader != replicas.end() && !segment.batches.empty() &&
-         segment.batches.back().last >= leader->second.log_start;
+  if (leader == replicas.end()) return false;
+  // An abandoned upload stays until its records are uploaded again, which the new leader does only after it has rolled.
+  if (segment.metadata.state == tiered::SegmentState::kCopyStarted)
+    return segment.metadata.end_offset.value >= leader->second.active_base &&
+           segment.metadata.end_offset.value < leader->second.log_end;
+  return !segment.batches.empty() && segment.batches.back().last >= leader->second.log_start;
 }
 
 void TierLedger::on_replica_change(BrokerId broker, const Partition& partition) {

@@ -26,7 +26,7 @@ class TierLedger {
   std::vector<TopicPartition> partitions() const;  // the tiered ones that exist
   // The highest log start offset that any replica has had. Records from there on must be readable.
   int64_t highest_start(const TopicPartition& id) const { return partitions_.at(id).highest_start; }
-  // Whether the object belongs to an existing topic, and to no segment that is unfinished, deleted or below the log start.
+  // Whether the object belongs to an existing topic, and to no segment that is abandoned, deleted or below the log start.
   bool is_needed(const std::string& key) const;
 
  private:
