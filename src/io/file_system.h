@@ -38,6 +38,8 @@ class File {
   // Makes content and size durable. After an error the file's unsynced content is unknown: never retry and go
   // on.
   virtual IoStatus sync() = 0;
+  // Fails as sync() would if an earlier write-back of the file has failed. Writes nothing.
+  virtual IoStatus check_write_back() { return sync(); }
   // True if reading the range wouldn't wait for the disk. May be wrong either way, rarely.
   virtual bool cached(int64_t position, int64_t length) const = 0;
   // False if the cached bytes from `position` on may have come from the disk. Only for a file that is appended to.
@@ -99,6 +101,15 @@ class FileLock {  // held until destroyed, or until the process ends
   virtual ~FileLock() = default;
 };
 
+// A mounted file system, all of which one call makes durable. Use it through SyncGroup.
+class Volume {
+ public:
+  virtual ~Volume() = default;
+  virtual bool contains(const std::string& path) const = 0;
+  // Fails if the write-back of any file has failed since the volume was opened.
+  virtual IoStatus sync() = 0;
+};
+
 class KeptMemory;
 
 class FileSystem {
@@ -124,6 +135,10 @@ class FileSystem {
   virtual IoResult<std::string> identity(const std::string& path) = 0;
   // Fails, once, if the kernel knows of a failed write-back that no sync has reported. Writes nothing.
   virtual IoStatus check_write_back(const std::string& path) = 0;
+  // The directory's volume. Null if `syncs` single syncs are likely to be quicker, or if its sync might hide an error.
+  virtual std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs) = 0;
+  // `wanted`, or 1 for a simulated disk.
+  virtual size_t usable_threads(size_t wanted) const { return wanted; }
 
   // Replaces the content of a small file so that a crash leaves either the old or the new one: write to path
   // + ".tmp", sync, rename, sync the directory.

@@ -8,7 +8,7 @@
 namespace moldau::io {
 
 // Makes the calls 0 to count - 1, and begins no more after one has failed. Returns when none runs.
-// The caller's thread is one of `threads`. A simulated disk allows only that one.
+// The caller's thread is one of `threads`. Ask FileSystem::usable_threads() for that number.
 IoStatus call_overlapped(size_t count, size_t threads, const std::function<IoStatus(size_t)>& call);
 
 }  // namespace moldau::io

@@ -114,6 +114,12 @@ IoStatus SimFile::sync() {
   return {};
 }
 
+IoStatus SimFile::check_write_back() {
+  TRY(enter(DiskCall::kStat));
+  if (node_->take_write_back_error()) return disk_failure(IoError::Kind::kFailed, DiskCall::kSync, path_);
+  return {};
+}
+
 bool SimFile::cached(int64_t, int64_t) const {
   return session_->disk && !node_->evicted &&
          !session_->disk->cold_prng_.chance(static_cast<uint64_t>(session_->disk->options_.cold_percent));

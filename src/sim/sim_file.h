@@ -25,6 +25,7 @@ class SimFile final : public io::File {
   io::IoStatus write_at(int64_t position, std::span<const Bytes> parts) override;
   io::IoStatus truncate(int64_t size) override;
   io::IoStatus sync() override;
+  io::IoStatus check_write_back() override;
   bool cached(int64_t position, int64_t length) const override;
   int descriptor() const override { return -1; }
 

@@ -29,8 +29,9 @@ inline constexpr int kColdBySeed = -1;  // never, sometimes or always
 
 struct SimDiskOptions {
   int64_t capacity_bytes = int64_t{1} << 40;
-  int cold_percent = 0;   // how often cached() says no
-  int process_id = 4121;  // whom a busy lock names
+  int cold_percent = 0;    // how often cached() says no
+  int volume_percent = 0;  // how often open_volume() succeeds
+  int process_id = 4121;   // whom a busy lock names
 };
 
 class SimKeptMemory;
@@ -55,6 +56,9 @@ class SimFileSystem final : public io::FileSystem {
   io::IoResult<std::shared_ptr<io::KeptMemory>> kept_memory(const std::string& directory) override;
   io::IoResult<std::string> identity(const std::string& path) override;
   io::IoStatus check_write_back(const std::string& path) override;
+  // The volume is that directory alone, so its sync makes as little durable as it may.
+  std::unique_ptr<io::Volume> open_volume(const std::string& directory, size_t syncs) override;
+  size_t usable_threads(size_t /*wanted*/) const override { return 1; }
 
   // The source of modification times. Without one they are 0.
   void set_clock(std::function<WallMs()> clock) { clock_ = std::move(clock); }
@@ -112,6 +116,7 @@ class SimFileSystem final : public io::FileSystem {
  private:
   friend class SimFile;
   friend class SimFileLock;
+  friend class SimVolume;
   using Node = std::shared_ptr<SimInode>;
   struct Session {                  // one process's use of the disk
     SimFileSystem* disk = nullptr;  // null: the process is gone
@@ -144,6 +149,7 @@ class SimFileSystem final : public io::FileSystem {
   std::vector<Observer> observers_;
   int64_t power_losses_ = 0;
   int64_t remounts_ = 0;
+  int64_t failed_write_backs_ = 0;
   std::map<std::string, std::shared_ptr<SimKeptMemory>> kept_;  // by directory
   std::set<uint64_t> unreported_write_backs_;                   // inodes
   bool frozen_ = false;

@@ -153,9 +153,8 @@ IoResult<std::string> PosixFileSystem::identity(const std::string& path) {
 }
 
 IoStatus PosixFileSystem::check_write_back(const std::string& path) {
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file && ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) == 0) return {};
-  return system_error(errno, "write back " + path);
+  TRY_ASSIGN(const auto file, open(path, OpenMode::kRead));
+  return file->check_write_back();
 }
 
 void remove_kept_file(const std::string& directory) {

@@ -228,6 +228,11 @@ IoStatus PosixFile::sync() {
   return {};
 }
 
+IoStatus PosixFile::check_write_back() {
+  if (::sync_file_range(descriptor_.get(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) == 0) return {};
+  return system_error(errno, "write back " + path_);
+}
+
 // Two ways, both without waiting for the disk: cachestat sees every page and starts no I/O; before Linux 6.5,
 // a read that may not wait, of one byte at the start, in the middle and at the end (it may start read-ahead,
 // which the caller is about to want anyway). mincore would need a mapping, and so three calls and the

@@ -22,6 +22,7 @@ class PosixFile final : public File {
   void allocate(int64_t position, int64_t length) override;
   IoStatus truncate(int64_t size) override;
   IoStatus sync() override;
+  IoStatus check_write_back() override;
   bool cached(int64_t position, int64_t length) const override;
   bool fresh_from(int64_t position) const override;
   bool is_trusted(int64_t position, int64_t length) const override;

@@ -139,6 +139,7 @@ IoResult<std::vector<DirectoryEntry>> PosixFileSystem::list(const std::string& d
 
 IoStatus PosixFileSystem::create_directories(const std::string& path) {
   TRY(held_.check(path));
+  if (::mkdir(path.c_str(), 0755) == 0) return {};
   for (size_t end = 0; end != path.npos;) {
     end = path.find('/', end + 1);
     const std::string prefix = path.substr(0, end);

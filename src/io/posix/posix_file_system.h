@@ -24,6 +24,7 @@ class PosixFileSystem final : public FileSystem {
   IoResult<std::shared_ptr<KeptMemory>> kept_memory(const std::string& directory) override;
   IoResult<std::string> identity(const std::string& path) override;
   IoStatus check_write_back(const std::string& path) override;
+  std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs) override;
 
  private:
   HeldDirectories held_;

@@ -59,6 +59,7 @@ class ReservingFile final : public File {
   IoStatus sync() override {
     return reserve_->watch_sync([this] { return inner_->sync(); });
   }
+  IoStatus check_write_back() override { return inner_->check_write_back(); }
   bool cached(int64_t position, int64_t length) const override { return inner_->cached(position, length); }
   bool fresh_from(int64_t position) const override { return inner_->fresh_from(position); }
   bool is_trusted(int64_t position, int64_t length) const override {
