@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "io/process/free_memory.h"
 #include "io/watched_call.h"
 
 namespace moldau::io {
@@ -13,6 +14,8 @@ constexpr int kMaxPolls = 32;      // before due timers run
 constexpr int kMaxTimers = 32;     // in a turn
 constexpr size_t kMostTasks = 32;  // in a letter
 constexpr size_t kSendEvery = 16;  // tasks: others don't wait for the end of a long queue
+
+constexpr Duration kReleaseEvery = std::chrono::seconds(5);
 
 constexpr Duration kWindow = std::chrono::milliseconds(20);
 constexpr Duration kMaxBorrowing = std::chrono::microseconds(500);
@@ -35,6 +38,7 @@ struct PosixLane::Thread {
   std::vector<PosixLane*> unwoken;              // lanes whose wake-up it has postponed
   Instant borrow_until;
   Instant window_start;
+  Instant released_at;  // its free memory
   Duration slept{};
   bool mostly_idle = false;
 };
@@ -158,6 +162,11 @@ PosixLane& PosixLane::after_turn() {
 PosixLane& PosixLane::sleep() {
   Thread& thread = *thread_;
   const Instant fell_asleep = clock_.now();
+  // Otherwise a thread would keep what it has needed once, as for a change of thousands of leaders.
+  if (thread.mostly_idle && fell_asleep - thread.released_at >= kReleaseEvery) {
+    thread.released_at = fell_asleep;
+    release_free_memory();
+  }
   set_kernel_timer(fell_asleep);
   state_.store(lendable_ ? kLendable : kAsleep);  // T1
   poller_.collect(!needs_thread());               // T2

@@ -7,7 +7,7 @@ namespace moldau {
 
 void RemovalBound::lead(BrokerId self, std::span<const BrokerId> replicas) {
   leads_ = true;
-  std::erase_if(reports_, [&](const auto& report) {
+  absl::erase_if(reports_, [&](const auto& report) {
     return std::ranges::find(replicas, report.first) == replicas.end();
   });
   for (const BrokerId id : replicas)

@@ -8,8 +8,9 @@
 //   MarkerOutlivesBatches     a marker is removed only after the bound has reached what this replica had cleaned when the marker
 //                             expired. The records that supersede its transaction lie after the marker, but below that offset
 #pragma once
+#include <absl/container/btree_map.h>
+
 #include <limits>
-#include <map>
 #include <optional>
 #include <span>
 
@@ -46,7 +47,7 @@ class RemovalBound {
   };
 
   bool leads_ = false;
-  std::map<BrokerId, Offset> reports_;
+  absl::btree_map<BrokerId, Offset> reports_;
   Offset leader_bound_{0};
   // An earlier round's progress. The bound may never reach the latest, if this replica always compacts first.
   std::optional<Progress> awaited_;

@@ -1,6 +1,6 @@
 // SegmentRetention: takes a log's oldest segments away. log/log.h describes the calls.
 #pragma once
-#include <deque>
+#include <list>
 #include <memory>
 
 #include "log/parts/log_parts.h"
@@ -69,8 +69,8 @@ class SegmentRetention {
 
   LogParts& log_;
   LogAppender& appender_;
-  std::deque<DroppedSegment>
-      dropped_;  // out of the log, but their files still have their names; oldest first
+  // Out of the log, but their files still have their names; oldest first. An empty std::deque would take 600 bytes in each log.
+  std::list<DroppedSegment> dropped_;
   bool retention_postponed_ = false;
 };
 

@@ -75,7 +75,7 @@ void ProducerRefusals::remove_expired(Instant now, Duration expiration) {
 }
 
 void ProducerRefusals::remove_older_than(Duration age, Instant now) {
-  std::erase_if(refused_, [&](const auto& entry) { return now - entry.second.at >= age; });
+  absl::erase_if(refused_, [&](const auto& entry) { return now - entry.second.at >= age; });
 }
 
 }  // namespace moldau

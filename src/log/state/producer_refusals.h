@@ -8,9 +8,10 @@
 //   NoOvertaking      a batch is not admitted while an earlier one of its producer and epoch is remembered as refused
 //   SafeToForget      a refusal that is dropped, or finds no space, costs a retry and never admits a batch
 #pragma once
+#include <absl/container/btree_map.h>
+
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 
 #include "base/bytes.h"
@@ -54,7 +55,7 @@ class ProducerRefusals {
   bool make_room(Instant now);
   void remove_older_than(Duration age, Instant now);
 
-  std::map<ProducerIdAndEpoch, Refusal> refused_;
+  absl::btree_map<ProducerIdAndEpoch, Refusal> refused_;
   Instant complete_since_;  // every later refusal was remembered
   Instant next_sweep_ = Instant::min();
 };

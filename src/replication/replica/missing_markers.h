@@ -4,7 +4,7 @@
 // The log's error ends an application, so it is right only if the marker is lost. A leader that was paused may have a successor
 // that has the marker. So clients are sent to look for the leader, until the whole ISR has shown that it still follows this one.
 #pragma once
-#include <map>
+#include <absl/container/btree_map.h>
 
 #include "replication/replica/partition_role.h"
 
@@ -16,7 +16,8 @@ class MissingMarkers {
   Error review(Error refusal, BatchHeader batch, PartitionLog& owner, PartitionRole& role);
 
  private:
-  std::map<Offset, Instant> first_refusals_;  // in this leader epoch, by the start of the open transaction
+  absl::btree_map<Offset, Instant>
+      first_refusals_;  // in this leader epoch, by the start of the open transaction
 };
 
 }  // namespace moldau

@@ -1,8 +1,9 @@
 // AckWaits: the produce requests of one partition that wait for replicas. Owner: the partition's lane.
 #pragma once
+#include <absl/container/btree_map.h>
+
 #include <deque>
 #include <functional>
-#include <map>
 #include <optional>
 
 #include "io/lane.h"
@@ -43,7 +44,7 @@ class AckWaits {
   void complete(std::vector<Wait> waits);
 
   io::Lane& lane_;
-  std::map<AckPolicy, std::deque<Wait>> queues_;  // each sorted by offset
+  absl::btree_map<AckPolicy, std::deque<Wait>> queues_;  // each sorted by offset
   size_t size_ = 0;
   io::Timer timer_;
   Instant timer_at_;
