@@ -1,20 +1,26 @@
-"""Prints, as JSON, what one request costs a node in counts that need no clock. tests/system/test_request_costs.py has their limits.
+"""Prints, as JSON, what one request, or creating or closing one log, costs a node in counts that need no clock. tests/system/test_request_costs.py has their limits.
 
   request_costs.py FOLDER
 """
 import contextlib
 import json
+import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 
 from figures import loadgen
 from figures_backlog import age
+from harness.batches import batch
+from harness.client import call
 from meter import Counts, MeteredNode
 
 MOST_ATTEMPTS = 6
+LOGS = 1000
 ONE_AT_A_TIME = ["--conns", 1, "--depth", 1]
 PRODUCE = ["--mode", "produce", "--requests", 4000]
 READ_ALL = ["--mode", "fetch", "--once", 1]
@@ -33,7 +39,9 @@ def tracing(pid: int, counts: Counts) -> Iterator[None]:
             strace.send_signal(signal.SIGINT)
             table = strace.communicate()[1]
     print(table, file=sys.stderr)
-    counts["system calls"] = int(table.split()[-2])
+    calls = {name: int(count) for count, name in re.findall(r"^ *(\d+) (\w+)$", table, re.MULTILINE)}
+    counts["system calls"] = calls["total"]
+    counts["syncs"] = sum(calls.get(name, 0) for name in ("fsync", "fdatasync", "syncfs"))
 
 
 def bytes_read(pid: int, counter: str = "rchar") -> int:
@@ -50,6 +58,24 @@ def costs(node: MeteredNode, topic: str, arguments: list[object]) -> Counts:
     return {key: counts[key] / result["requests"] for key in ("system calls", "allocations")} | {"bytes read": read / result["bytes"]}
 
 
+def log_costs(node: MeteredNode) -> dict[str, Counts]:
+    def per_log(action: Callable[[], object]) -> Counts:
+        os.sync()  # a node shares its syncs only while little else waits to be written
+        counts: Counts = {}
+        with tracing(subject.process.pid, counts):
+            action()
+        return {key: count / LOGS for key, count in counts.items()}
+
+    subject = node.subject
+    results = {"creation": per_log(lambda: subject.create("many", LOGS))}
+    records = batch([b"x"], int(time.time() * 1000))
+    call(subject.port, "Produce", 9, {"acks": -1, "timeout_ms": 60000, "topic_data": [
+        {"name": "many", "partition_data": [{"index": index, "records": records} for index in range(LOGS)]}]})
+    results["stop"] = per_log(subject.broker.stop)
+    subject.start()
+    return results | {"idle stop": per_log(subject.broker.stop)}
+
+
 def main(folder: str) -> None:
     with MeteredNode(pathlib.Path(folder), lanes=1) as node:
         for _ in range(MOST_ATTEMPTS):
@@ -62,6 +88,7 @@ def main(folder: str) -> None:
             if bytes_read(node.subject.process.pid, "read_bytes") == from_disk:
                 break
             print(f"the kernel has evicted pages, which the node verifies again: {results}", file=sys.stderr)
+        results |= log_costs(node)
     print(json.dumps(results))
 
 

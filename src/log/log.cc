@@ -76,6 +76,12 @@ Result<bool> Log::advance_log_start(Offset to, Offset high_watermark, std::strin
   return true;
 }
 
+Status Log::close(WallMs) {
+  TRY_ASSIGN(auto work, flusher_.prepare_close());
+  work->run();
+  return flusher_.complete_close(std::move(work));
+}
+
 void Log::on_renamed(const std::string& directory) {
   parts_.files.set_directory(directory);
   parts_.manifest->set_directory(directory);

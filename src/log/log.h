@@ -246,7 +246,7 @@ class Log {
   // A shortage has interrupted one of these three. The log is unusable until the same call has been repeated and succeeded.
   bool truncation_unfinished() const { return parts_.files.truncation_unfinished(); }
   // Flushes everything, writes the snapshot and the last index entries. Only reading is allowed afterwards.
-  Status close(WallMs) { return flusher_.close(); }
+  Status close(WallMs);
   // The directory has got this name, or was copied there; the log uses it from now on. Also on the lane, while no work is
   // outstanding.
   void on_renamed(const std::string& directory);

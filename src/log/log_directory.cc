@@ -43,13 +43,6 @@ std::string hex(Uuid id) {
   return out;
 }
 
-size_t threads_to_identify(io::FileSystem& files, const std::string& root, size_t logs) {
-  constexpr size_t kManyLogs = 200, kThreads = 4;
-  if (logs < kManyLogs) return 1;
-  const auto file = files.open(root + "/" + std::string(kMetaPropertiesFile), io::OpenMode::kRead);
-  return file && (*file)->descriptor() >= 0 ? kThreads : 1;  // otherwise the disk is simulated
-}
-
 // A clean stop lists every log in the checkpoint, so an operator has added the others, perhaps from the backup of a deleted topic.
 void mark_added_logs(const LogDirectory& directory) {
   constexpr CheckpointKind kKind = CheckpointKind::kRecoveryPoint;
@@ -243,7 +236,9 @@ io::IoStatus LogDirectory::list() {
     if (parsed->topic == metadata_topic_) continue;
     found_.push_back({.name = entry.name, .parsed = std::move(*parsed)});
   }
-  TRY(io::call_overlapped(found_.size(), threads_to_identify(files_, root_, found_.size()), [this](size_t i) {
+  constexpr size_t kManyLogs = 200, kThreads = 4;
+  const size_t threads = found_.size() < kManyLogs ? 1 : files_.usable_threads(kThreads);
+  TRY(io::call_overlapped(found_.size(), threads, [this](size_t i) {
     const auto identify = [&]() -> io::IoStatus {
       TRY(read_topic_id(found_[i]));
       return correct_topic_id(found_[i]);
@@ -253,7 +248,10 @@ io::IoStatus LogDirectory::list() {
                ? identify()
                : read;
   }));
-  if (clean_shutdown_) mark_added_logs(*this);
+  if (clean_shutdown_)
+    mark_added_logs(*this);
+  else
+    remove_interrupted_creations();
   TRY(NodeState(files_, root_).replace_older_files());
   const auto is_journal = [](const io::DirectoryEntry& entry) {
     return !entry.is_directory && entry.name.starts_with(kJournalFile);
@@ -325,46 +323,6 @@ Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen h
   if (!replace_unreadable_file(files_, logger_, how.directory, records_from)) return log;
   how.clean_shutdown = false;
   return Log::open(files_, logger_, how);
-}
-
-Result<std::unique_ptr<Log>> LogDirectory::create(std::string_view topic, PartitionId partition,
-                                                  Uuid topic_id, LogOpen how, LogDirectoryKind kind,
-                                                  Uuid random_id) {
-  TRY(remove_clean_marker(how));
-  const std::string name = partition_directory_name(topic, partition, kind, random_id);
-  const std::string path = path_of(name);
-  const auto make = [&]() -> io::IoStatus {
-    TRY(files_.create_directories(path));
-    TRY(files_.replace(path + "/" + std::string(kPartitionMetadataFile),
-                       as_bytes(format_partition_metadata(topic_id))));
-    return files_.sync_dir(root_);
-  };
-  const auto refused = [&](const io::IoError& error) {
-    if (how.shortage) *how.shortage = shortage_of(error);
-    return std::unexpected(error_of("create " + name, error));
-  };
-  const auto exists = files_.exists(path);
-  if (!exists) return refused(exists.error());
-  if (*exists) {
-    FoundLog other;
-    other.name = name;
-    if (!read_topic_id(other) || other.topic_id.value_or(topic_id) == topic_id)
-      return fail(ErrorCode::kTopicAlreadyExists, path + " already exists");
-    TRY_ASSIGN(const std::string stray, rename(name, LogDirectoryKind::kStray, topic_id));
-    logger_.warn("log", path + " belongs to another topic of that name; renamed it to " + stray);
-  }
-  if (const auto made = make(); !made) {
-    (void)files_.remove_all(path);
-    return refused(made.error());
-  }
-  how.directory = path;
-  how.topic_id = topic_id;
-  how.log_start = Offset(0);
-  how.recovery_point = Offset(0);
-  how.clean_shutdown = true;
-  auto log = Log::open(files_, logger_, how);
-  if (!log) (void)files_.remove_all(path);
-  return log;
 }
 
 Result<std::string> LogDirectory::rename(const std::string& name, LogDirectoryKind to, Uuid random_id) {

@@ -18,6 +18,7 @@
 
 #include "io/file_system.h"
 #include "io/logger.h"
+#include "io/sync_group.h"
 #include "log/journal/driver/journal_replay.h"
 #include "log/log.h"
 #include "log/state/checkpoint_files.h"
@@ -55,6 +56,17 @@ struct FoundLog {
   std::string topic_id_problem;  // why there is none although there is a file; empty: no problem
 };
 
+struct NewLog {
+  std::string topic;
+  PartitionId partition;
+  Uuid topic_id;
+  LogOpen how;
+  LogDirectoryKind kind = LogDirectoryKind::kLog;
+  Uuid random_id = {};  // for the name of a future directory
+
+  std::string name() const { return partition_directory_name(topic, partition, kind, random_id); }
+};
+
 class LogDirectory {
  public:
   struct Options {
@@ -84,8 +96,9 @@ class LogDirectory {
 
   // Loads and recovers one; see Log::open. The paths and checkpointed offsets are filled in here.
   Result<std::unique_ptr<Log>> load(const FoundLog& which, LogOpen how);
-  // Makes a new directory with partition.metadata, durable, and an empty log. TOPIC_ALREADY_EXISTS if it is there. What an
-  // error leaves is removed, as far as that works; and `how.shortage` is set.
+  // For each: makes a new directory with partition.metadata, durable, and an empty log. TOPIC_ALREADY_EXISTS if it is there. What an
+  // error leaves is removed, as far as that works; and `how.shortage` is set. The logs share their syncs.
+  std::vector<Result<std::unique_ptr<Log>>> create(std::vector<NewLog> logs);
   Result<std::unique_ptr<Log>> create(std::string_view topic, PartitionId partition, Uuid topic_id,
                                       LogOpen how, LogDirectoryKind kind = LogDirectoryKind::kLog,
                                       Uuid random_id = {});
@@ -118,6 +131,11 @@ class LogDirectory {
   io::IoStatus list();
   io::IoStatus read_topic_id(FoundLog& found);
   io::IoStatus correct_topic_id(FoundLog& found);
+  Status clear_name(const NewLog& log);
+  io::IoStatus make_first_files(const NewLog& log, io::SyncGroup& syncs);
+  Result<std::unique_ptr<Log>> open_new(NewLog log);
+  std::unexpected<Error> not_created(const NewLog& log, const io::IoError& error) const;
+  void remove_interrupted_creations();
   Error error_of(const std::string& doing, const io::IoError& error) const;
   Error broken(const std::string& doing, const io::IoError& error);
 

@@ -556,8 +556,7 @@ void Node::Core::fail(const Error& error) {
 int Node::busy_with_logs(const NodeOptions& options) {
   const auto loading = options.integer("num.recovery.threads.per.data.dir");
   constexpr size_t kMaxThreads = 1024;
-  return static_cast<int>(
-      std::min(static_cast<size_t>(loading) + DataDirectories::kCreatedTogether, kMaxThreads));
+  return static_cast<int>(std::min(static_cast<size_t>(loading) + io::SyncGroup::kThreads, kMaxThreads));
 }
 
 Node::Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)

@@ -1,6 +1,7 @@
 #include "log/load/log_loader.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/planted_bug.h"
 #include "log/state/checkpoint_files.h"
@@ -42,6 +43,15 @@ io::IoStatus remove_replayed_marks(const LogFiles& files, const std::set<std::st
     TRY(files.sync_names());
   }
   return {};
+}
+
+// Whether leader-epoch-checkpoint differs from the manifest only in epochs without records. An empty log needs no such file.
+bool has_epochs_of_records(const io::IoResult<std::string>& text, const LogManifest& manifest) {
+  if (!text) return text.error().kind == io::IoError::Kind::kNotFound && manifest.end == Offset(0);
+  const auto entries = parse_leader_epochs(*text);
+  const auto with_records =
+      std::views::filter([&](const EpochEntry& entry) { return entry.start < manifest.end; });
+  return entries && std::ranges::equal(*entries | with_records, manifest.state.epochs | with_records);
 }
 
 DirectoryFacts read_facts(const LogParts& log, const LogOpen& how, const ReplayedMark& replayed) {
@@ -97,8 +107,7 @@ Status LogLoader::load(LogTruncator& truncator) {
 }
 
 io::IoStatus LogLoader::load_files() {
-  TRY(make_directory());
-  TRY(list());
+  if (io::IoStatus listed = list(); !listed) TRY(not_found(listed) ? make_directory() : std::move(listed));
   TRY_ASSIGN(const auto found, log_.manifest->load(names_));
   manifest_lost_ = found == ManifestFile::Found::kDamaged;
   const ManifestMark mark = log_.manifest->mark().value_or(ManifestMark());
@@ -113,6 +122,8 @@ io::IoStatus LogLoader::load_files() {
   TRY(listed_.set_aside_unlisted(removed_));
   TRY(find_segments());
   if (listed_.manifest().restart) TRY(complete_restart());
+  if (found == ManifestFile::Found::kUnmarked && !how_.clean_shutdown && log_.segments.bytes() == 0)
+    TRY(complete_creation());
 
   const DirectoryFacts facts = read_facts(log_, how_, replayed_);
   LogManifest manifest = listed_.manifest();
@@ -178,13 +189,25 @@ io::IoStatus LogLoader::complete_restart() {
   return find_segments();
 }
 
+// The last process may have been killed before it synced the new directory, and no flush would make up for that.
+io::IoStatus LogLoader::complete_creation() {
+  if (!names_.contains(std::string(kPartitionMetadataFile))) return {};
+  TRY_ASSIGN(const auto file, files_.open(path(kPartitionMetadataFile), io::OpenMode::kReadWrite));
+  TRY(file->sync());
+  TRY(files_.sync_dir(how_.directory));
+  return files_.sync_dir(parent_directory(how_.directory));
+}
+
 io::IoStatus LogLoader::adopt_listed_epochs() {
   const LogManifest& manifest = listed_.manifest();
   log_.epochs.clear();
   for (const EpochEntry& entry : manifest.state.epochs) log_.epochs.assign(entry.epoch, entry.start);
   const std::string wanted = format_leader_epochs(manifest.state.epochs);
-  if (files_.read_whole(path(kLeaderEpochFile)).value_or("") == wanted) {
+  const auto text = files_.read_whole(path(kLeaderEpochFile));
+  if (text == wanted) {
     log_.epochs.mark_written(log_.epochs.version());
+  } else if (has_epochs_of_records(text, manifest)) {
+    log_.epochs.mark_written_below(manifest.end);
   } else if (plan_.trusts_files) {  // after a crash the file may lag, and the next flush writes it
     warn(std::string(kLeaderEpochFile) + " is rebuilt: it differs from the manifest");
     const auto written = files_.replace(path(kLeaderEpochFile), as_bytes(wanted));
@@ -198,8 +221,6 @@ io::IoStatus LogLoader::adopt_listed_epochs() {
 }
 
 io::IoStatus LogLoader::make_directory() {
-  TRY_ASSIGN(const bool exists, files_.exists(how_.directory));
-  if (exists) return {};
   TRY(files_.create_directories(how_.directory));
   return files_.sync_dir(parent_directory(how_.directory));
 }

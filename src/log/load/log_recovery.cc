@@ -41,7 +41,10 @@ io::IoStatus LogLoader::write_indexes(Segment& segment, IndexBuild& indexes) {
   segment.aborted = AbortedBounds::of(indexes.txns);
   log_.durable.names_pending = true;
   const auto write = [&](std::string_view suffix, const std::string& bytes) -> io::IoStatus {
-    TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, suffix), io::OpenMode::kTruncate));
+    const std::string path = segment.path(how_.directory, suffix);
+    // After a crash most indexes are right, and emptying a file may wait for the disk.
+    if (has(segment, suffix) && files_.read_whole(path, std::ssize(bytes) + 1) == bytes) return {};
+    TRY_ASSIGN(const auto file, files_.open(path, io::OpenMode::kTruncate));
     return bytes.empty() ? io::IoStatus{} : file->write_at(0, as_bytes(bytes));
   };
   // First: the other two being there is taken to mean that this one is complete.
@@ -198,6 +201,8 @@ io::IoStatus LogLoader::load_clean() {
   TRY(remove_stray_snapshots());
   TRY(reload_producers(log, log.segments.end(), how_.now_ms));
   make_active_grow();
+  if (!log.durable.names_pending)
+    active.growing->mark_synced();  // no index was rebuilt, so the clean stop has synced them
   return {};
 }
 

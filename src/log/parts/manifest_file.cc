@@ -66,7 +66,7 @@ ManifestEdit ManifestFile::set_state(ListedState state) {
   };
 }
 
-io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how) {
+io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how, io::SyncGroup* shared) {
   const std::lock_guard lock(mutex_);
   LogManifest& manifest = slot_.manifest;
   const LogManifest before = manifest;
@@ -81,14 +81,12 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how) {
   const bool is_first = slot_bytes_ == 0 && before.segments.empty() && manifest.state.damage.empty();
   const bool may_lag = is_first || (only_grows(before, manifest) &&
                                     (how == ManifestWrite::kLazy || manifest.end == before.end));
-  const bool synced = unwritten_ || !may_lag;
-  io::IoStatus done = write(synced);
-  if (done && !manifest.segments.empty() && mark_ != ManifestMark::of(slot_)) {
-    done = update_mark(synced);
-    // An older mark is safe, unless it shows the active segment as closed.
-    if (has_error(done, io::IoError::Kind::kNoSpace))
-      done = mark_ && mark_->last_segment > manifest.segments.back().base ? remove_mark() : io::IoStatus();
-  }
+  io::SyncGroup at_once(files_);
+  io::SyncGroup* syncs = nullptr;
+  if (unwritten_ || !may_lag) syncs = shared ? shared : &at_once;
+  io::IoStatus done = write(syncs);
+  // A mark that survived a power loss without its slot would show the manifest as an old copy.
+  if (done && !(syncs && syncs->is_shared())) done = follow_with_mark(syncs);
   unwritten_ = !done;
   if (has_error(done, io::IoError::Kind::kNoSpace) && how != ManifestWrite::kRequired) done = remove_mark();
   if (has_error(done, io::IoError::Kind::kNotFound)) done = {};  // the log is being deleted
@@ -96,7 +94,15 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how) {
   return done;
 }
 
-io::IoStatus ManifestFile::write(bool synced) {
+io::IoStatus ManifestFile::move_mark(io::SyncGroup& shared) {
+  const std::lock_guard lock(mutex_);
+  if (!shared.is_shared() || unwritten_) return {};
+  const io::IoStatus done = follow_with_mark(&shared);
+  return has_error(done, io::IoError::Kind::kNotFound) ? io::IoStatus() : done;
+}
+
+io::IoStatus ManifestFile::write(io::SyncGroup* syncs) {
+  const bool synced = syncs != nullptr;
   const int64_t sequence = slot_.sequence;
   slot_.sequence += synced ? 1 : 0;
   slot_.unsynced = synced ? 0 : slot_.unsynced + 1;
@@ -108,7 +114,7 @@ io::IoStatus ManifestFile::write(bool synced) {
       io::IoStatus created = create_file(bytes, synced);
       if (!has_error(created, io::IoError::Kind::kNoSpace) || std::ssize(bytes) > slot_bytes_) return created;
     }
-    TRY_ASSIGN(const bool overwritten, overwrite_slot(bytes, synced));
+    TRY_ASSIGN(const bool overwritten, overwrite_slot(bytes, syncs));
     return overwritten ? io::IoStatus() : create_file(bytes, synced);
   }();
   if (!done) slot_.sequence = sequence;  // the next attempt takes the same slot
@@ -116,14 +122,14 @@ io::IoStatus ManifestFile::write(bool synced) {
 }
 
 // False: the file is not as it was left.
-io::IoResult<bool> ManifestFile::overwrite_slot(const std::string& bytes, bool synced) {
+io::IoResult<bool> ManifestFile::overwrite_slot(const std::string& bytes, io::SyncGroup* syncs) {
   auto opened = files_.open(path(kManifestFile), io::OpenMode::kReadWrite);
   if (has_error(opened, io::IoError::Kind::kNotFound)) return false;
   TRY_ASSIGN(const auto file, std::move(opened));
   TRY_ASSIGN(const int64_t size, file->size());
   if (size != 2 * slot_bytes_) return false;
   TRY(file->write_at(slot_.index() * slot_bytes_, as_bytes(bytes)));
-  if (synced) TRY(file->sync());
+  if (syncs) TRY(syncs->add(*file));
   return true;
 }
 
@@ -142,7 +148,15 @@ io::IoStatus ManifestFile::create_file(const std::string& bytes, bool synced) {
   return {};
 }
 
-io::IoStatus ManifestFile::update_mark(bool synced) {
+io::IoStatus ManifestFile::follow_with_mark(io::SyncGroup* syncs) {
+  if (content().segments.empty() || mark_ == ManifestMark::of(slot_)) return {};
+  io::IoStatus done = update_mark(syncs);
+  if (!has_error(done, io::IoError::Kind::kNoSpace)) return done;
+  // An older mark is safe, unless it shows the active segment as closed.
+  return mark_ && mark_->last_segment > content().segments.back().base ? remove_mark() : io::IoStatus();
+}
+
+io::IoStatus ManifestFile::update_mark(io::SyncGroup* syncs) {
   const ManifestMark mark = ManifestMark::of(slot_);
   const std::string wanted = path(manifest_mark_name(mark));
   // The old name may return after a power loss, unless it counts segments that are about to go.
@@ -155,7 +169,7 @@ io::IoStatus ManifestFile::update_mark(bool synced) {
     return renamed;
   }
   mark_ = mark;
-  return synced && !may_lag ? files_.sync_dir(directory_) : io::IoStatus();
+  return syncs && !may_lag ? syncs->add_directory(directory_) : io::IoStatus();
 }
 
 io::IoStatus ManifestFile::remove_mark() {
@@ -166,13 +180,13 @@ io::IoStatus ManifestFile::remove_mark() {
   return {};
 }
 
-io::IoStatus ManifestUpdate::write(const ManifestEdit& edit, ManifestWrite how) const {
+io::IoStatus ManifestUpdate::write(const ManifestEdit& edit, ManifestWrite how, io::SyncGroup* shared) const {
   return file->apply(
       [&](LogManifest& manifest) {
         set_state(manifest);
         if (edit) edit(manifest);
       },
-      how);
+      how, shared);
 }
 
 io::IoResult<std::optional<Uuid>> corrected_topic_id(io::FileSystem& files, const std::string& directory,

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "io/file_system.h"
+#include "io/sync_group.h"
 #include "log/manifest/manifest_format.h"
 
 namespace moldau {
@@ -47,7 +47,10 @@ class ManifestFile {
   // ---- any thread
 
   // Blocking. After an error the edit is kept, and the next call writes it.
-  io::IoStatus apply(const ManifestEdit& edit, ManifestWrite how = ManifestWrite::kSynced);
+  // With `shared` syncs, no other work of the log may run, and move_mark() must follow in the group's next run.
+  io::IoStatus apply(const ManifestEdit& edit, ManifestWrite how = ManifestWrite::kSynced,
+                     io::SyncGroup* shared = nullptr);
+  io::IoStatus move_mark(io::SyncGroup& shared);
   void allow_header_sums(bool allowed) { allows_header_sums_ = allowed; }
   // No restart finds a lower one in the manifest.
   Offset log_start() const { return Offset(log_start_); }
@@ -56,10 +59,12 @@ class ManifestFile {
   ManifestEdit set_state(ListedState state);
 
  private:
-  io::IoStatus write(bool synced);
-  io::IoResult<bool> overwrite_slot(const std::string& bytes, bool synced);
+  // `syncs` is null for a write that may lag.
+  io::IoStatus write(io::SyncGroup* syncs);
+  io::IoResult<bool> overwrite_slot(const std::string& bytes, io::SyncGroup* syncs);
   io::IoStatus create_file(const std::string& bytes, bool synced);
-  io::IoStatus update_mark(bool synced);
+  io::IoStatus follow_with_mark(io::SyncGroup* syncs);
+  io::IoStatus update_mark(io::SyncGroup* syncs);
   io::IoStatus remove_mark();
   std::string path(std::string_view name) const { return directory_ + "/" + std::string(name); }
 
@@ -80,7 +85,8 @@ class ManifestFile {
 // The log's state at one moment, on its way from the lane to the manifest.
 struct ManifestUpdate {
   // Blocking. Sets the state, then applies the edit.
-  io::IoStatus write(const ManifestEdit& edit = {}, ManifestWrite how = ManifestWrite::kSynced) const;
+  io::IoStatus write(const ManifestEdit& edit = {}, ManifestWrite how = ManifestWrite::kSynced,
+                     io::SyncGroup* shared = nullptr) const;
 
   std::shared_ptr<ManifestFile> file;
   ManifestEdit set_state;

@@ -38,6 +38,12 @@ struct GrowingIndexes {
   IndexTail<TxnEntry> txns;
   int64_t bytes_since_entry = 0;  // since the last entry of the offset index
   WallMs last_indexed_timestamp = -1;
+
+  void mark_synced() {
+    offsets.mark_synced(offsets.count());
+    times.mark_synced(times.count());
+    txns.mark_synced(txns.count());
+  }
 };
 
 struct Segment {

@@ -54,7 +54,7 @@ io::IoStatus FlushWork::rewrite(const Records& records, io::File& file) {
                                                   std::to_string(end.valid_bytes) + ": " + end.problem});
 }
 
-io::IoStatus FlushWork::sync_records(Records& records) {
+io::IoStatus FlushWork::sync_records(Records& records, io::SyncGroup& syncs) {
   std::shared_ptr<io::File> file = std::move(records.file);
   const bool rewrites = records.rewrite_from < records.rewrite_to;
   if (!file || rewrites) {
@@ -65,13 +65,13 @@ io::IoStatus FlushWork::sync_records(Records& records) {
     if (rewrites) TRY(rewrite(records, **writable));
     if (!file) file = std::move(*writable);
   }
-  auto synced = file->sync();
+  auto synced = syncs.add(*file);
   sync_failed_ = !synced;
   records.synced = synced.has_value();
   return synced;
 }
 
-io::IoStatus FlushWork::write_and_sync(Part& part) {
+io::IoStatus FlushWork::write_and_sync(Part& part, io::SyncGroup& syncs) {
   const bool writes = part.whole || !part.bytes.empty();
   const auto mode = part.whole ? io::OpenMode::kTruncate
                     : writes   ? io::OpenMode::kCreate
@@ -80,7 +80,7 @@ io::IoStatus FlushWork::write_and_sync(Part& part) {
   if (!file && !writes && file.error().kind == io::IoError::Kind::kNotFound) return {};
   if (!file) return std::unexpected(std::move(file).error());
   if (!part.bytes.empty()) TRY((*file)->write_at(part.position, as_bytes(part.bytes)));
-  auto synced = (*file)->sync();
+  auto synced = syncs.add(**file);
   sync_failed_ = !synced;
   return synced;
 }
@@ -93,42 +93,68 @@ io::IoStatus FlushWork::change_marks() {
   return old_mark_ == JournalToken::kNone ? io::IoStatus() : files_->remove_all(path(old_mark_));
 }
 
-io::IoStatus FlushWork::write_indexes() {
+io::IoStatus FlushWork::write_indexes(io::SyncGroup& syncs) {
   TRY(change_marks());
-  for (Part& part : parts_) TRY(write_and_sync(part));
+  for (Part& part : parts_) TRY(write_and_sync(part, syncs));
   return {};
 }
 
 // The manifest comes before the snapshots, which its damage may mark as stale.
-io::IoStatus FlushWork::write_small_files() {
+io::IoStatus FlushWork::write_small_files(io::SyncGroup& syncs) {
   TRY(manifest_.write(
       [&](LogManifest& manifest) {
         manifest.add_synced(listed_, listed_end_);
         manifest.add_header_sums(summed_);
       },
-      manifest_write_));
-  TRY(io::IoStatus(outcome_));  // of the indexes
-  for (const SmallFile& file : small_files_) TRY(files_->replace(file.path, as_bytes(file.content)));
+      manifest_write_, &syncs));
+  TRY(io::IoStatus(indexes_written_));
+  for (const SmallFile& file : small_files_) TRY(syncs.begin_replace(file.path, as_bytes(file.content)));
   return {};
 }
 
-io::IoStatus FlushWork::sync_directory() {
+io::IoStatus FlushWork::sync_directory(io::SyncGroup& syncs) {
   if (!sync_directory_) return {};
-  auto synced = files_->sync_dir(directory_);
+  auto synced = syncs.add_directory(directory_);
   if (synced || synced.error().kind == io::IoError::Kind::kNotFound) return {};
   // Without a descriptor the sync hasn't begun.
   sync_failed_ = synced.error().kind != io::IoError::Kind::kTooMany;
   return synced;
 }
 
+io::IoStatus FlushWork::take_step(Step step, io::SyncGroup& syncs) {
+  switch (step) {
+    case Step::kRecords:
+      for (Records& records : records_) TRY(sync_records(records, syncs));
+      return {};
+    case Step::kIndexes:
+      indexes_written_ = write_indexes(syncs);
+      if (!indexes_written_ && (sync_failed_ || !may_heal(indexes_written_.error()))) return indexes_written_;
+      return sync_directory(syncs);
+    case Step::kManifest: records_durable_ = true; return write_small_files(syncs);
+    case Step::kNames:
+      TRY(manifest_.file->move_mark(syncs));
+      for (const SmallFile& file : small_files_) TRY(syncs.end_replace(file.path));
+  }
+  return {};
+}
+
+void FlushWork::run_step(Step step, io::SyncGroup& syncs) {
+  if (outcome_) outcome_ = take_step(step, syncs);
+}
+
 void FlushWork::run() {
-  for (Records& records : records_)
-    if (outcome_ = sync_records(records); !outcome_) return;
-  outcome_ = write_indexes();
-  if (!outcome_ && (sync_failed_ || !may_heal(outcome_.error()))) return;
-  auto named = sync_directory();
-  records_durable_ = named.has_value();
-  outcome_ = named ? write_small_files() : std::move(named);
+  io::SyncGroup at_once(*files_);
+  for (const Step step : kSteps) run_step(step, at_once);
+}
+
+void FlushWork::on_sync_failed(const io::IoError& error) {
+  sync_failed_ = true;
+  outcome_ = std::unexpected(error);
+}
+
+size_t FlushWork::syncs() const {
+  // Records need the manifest to be synced, and a small file needs its directory.
+  return (2 * records_.size()) + parts_.size() + (2 * small_files_.size()) + (sync_directory_ ? 1 : 0);
 }
 
 void LogFlusher::add_segment(FlushWork& work, size_t index) const {
@@ -199,7 +225,7 @@ std::unique_ptr<FlushWork> LogFlusher::make_flush(Offset up_to, bool everything)
     work->snapshots_.push_back(snapshot.offset);
   }
   work->epochs_version_ = log_.epochs.version();
-  if (log_.epochs.unwritten())
+  if (log_.epochs.unwritten() && !(everything && log_.epochs.written_below() >= log_.segments.end()))
     work->small_files_.push_back(
         {log_.files.path(kLeaderEpochFile), format_leader_epochs(log_.epochs->entries())});
   work->sync_directory_ |= log_.durable.names_pending;
@@ -273,9 +299,9 @@ Status LogFlusher::complete_flush(std::unique_ptr<FlushWork> work) {
   return {};
 }
 
-Status LogFlusher::close() {
+Result<std::unique_ptr<FlushWork>> LogFlusher::prepare_close() {
   TRY(log_.files.usable());
-  ASSERT(log_.is_detached_and_idle(), "close() needs the log detached and idle");
+  ASSERT(log_.is_detached_and_idle(), "closing needs the log detached and idle");
   Segment& segment = log_.segments.active();
   if (segment.max_timestamp > segment.growing->last_indexed_timestamp) {
     segment.growing->times.append(
@@ -284,7 +310,12 @@ Status LogFlusher::close() {
   }
   if (log_.segments.end().value > 0) log_.producers.take_snapshot(log_.segments.end());
   auto work = make_flush(log_.segments.end(), true);
-  work->run();
+  // L2: the records are synced, as in a log that has taken none since a clean stop.
+  if (log_.durable.recovery_point == log_.segments.end() && !work->sync_directory_) work->records_.clear();
+  return work;
+}
+
+Status LogFlusher::complete_close(std::unique_ptr<FlushWork> work) {
   TRY(complete_flush(std::move(work)));
   log_.segments.close_files();
   log_.files.set_closed();

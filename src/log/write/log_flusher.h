@@ -1,5 +1,6 @@
 // LogFlusher: makes a log's records durable, by a flush or through the journal. log/log.h describes the calls.
 #pragma once
+#include <array>
 #include <memory>
 #include <optional>
 
@@ -9,7 +10,15 @@ namespace moldau {
 
 class FlushWork {
  public:
+  // What a step has written must be durable before the next one begins.
+  enum class Step : uint8_t { kRecords, kIndexes, kManifest, kNames };
+  static constexpr std::array kSteps{Step::kRecords, Step::kIndexes, Step::kManifest, Step::kNames};
+
   void run();
+  // In place of run(), for logs that are closed together. Does nothing once a step has failed.
+  void run_step(Step step, io::SyncGroup& syncs);
+  void on_sync_failed(const io::IoError& error);
+  size_t syncs() const;  // about how many it needs
   Offset up_to() const { return up_to_; }
 
  private:
@@ -39,13 +48,14 @@ class FlushWork {
     int32_t times = 0;
     int32_t txns = 0;
   };
-  io::IoStatus sync_records(Records& records);
+  io::IoStatus sync_records(Records& records, io::SyncGroup& syncs);
   io::IoStatus rewrite(const Records& records, io::File& file);
-  io::IoStatus write_and_sync(Part& part);
+  io::IoStatus write_and_sync(Part& part, io::SyncGroup& syncs);
   io::IoStatus change_marks();
-  io::IoStatus write_indexes();
-  io::IoStatus write_small_files();
-  io::IoStatus sync_directory();
+  io::IoStatus write_indexes(io::SyncGroup& syncs);
+  io::IoStatus write_small_files(io::SyncGroup& syncs);
+  io::IoStatus sync_directory(io::SyncGroup& syncs);
+  io::IoStatus take_step(Step step, io::SyncGroup& syncs);
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
@@ -67,6 +77,7 @@ class FlushWork {
   bool sync_directory_ = false;
   bool sync_failed_ = false;
   bool records_durable_ = false;  // with their names, whatever failed afterwards
+  io::IoStatus indexes_written_;  // a shortage of space or descriptors there does not stop the next step
   io::IoStatus outcome_;
 };
 
@@ -84,7 +95,8 @@ class LogFlusher {
   bool flush_due() const;
   std::unique_ptr<FlushWork> prepare_flush(Offset up_to);
   Status complete_flush(std::unique_ptr<FlushWork> work);
-  Status close();  // blocking
+  Result<std::unique_ptr<FlushWork>> prepare_close();
+  Status complete_close(std::unique_ptr<FlushWork> work);
 
   // A flush creates the active segment's mark if the link has a spare token, and removes the mark of a closed segment.
   // The invariants are in log/journal/journal_link.h.

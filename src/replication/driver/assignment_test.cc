@@ -52,17 +52,18 @@ TEST(Assignment, a_change_right_behind_a_creation_knows_the_partition) {
 constexpr BrokerId kAnother{2};
 
 TEST(Assignment, logs_that_another_leads_are_created_behind_the_steps) {
+  constexpr size_t kFollowed = 4 * DataDirectories::kCreatedTogether;
   BrokerBench b(20);
   b.apply();  // the first step creates all
-  b.host_topic("t", 20, kAnother);
+  b.host_topic("t", kFollowed, kAnother);
   Assignment& assignment = b.process().assignment();
   EXPECT_EQ(assignment.hosted(), 0u);
-  EXPECT_EQ(assignment.root_of(b.id("t", 19)), 0u);
+  EXPECT_EQ(assignment.root_of(b.id("t", kFollowed - 1)), 0u);
   b.host_topic("own");
-  EXPECT_LT(assignment.hosted(), 21u) << "what is led comes first";
+  EXPECT_LE(assignment.hosted(), kFollowed) << "what is led comes first";
   EXPECT_EQ(b.produce("own"), ErrorCode::kNone);
   EXPECT_EQ(b.produce("t"), ErrorCode::kNotLeaderOrFollower);
-  b.wait([&] { return assignment.hosted() == 21; });
+  b.wait([&] { return assignment.hosted() == kFollowed + 1; });
   EXPECT_EQ(assignment.offline(), 0u);
 }
 

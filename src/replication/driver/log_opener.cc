@@ -13,7 +13,6 @@ namespace moldau {
 namespace {
 
 constexpr size_t kMaxPreferredDirectories = 100'000;  // clients may name partitions that never come
-constexpr size_t kMaxBackgroundCreations = DataDirectories::kCreatedTogether / 2;  // the rest is for leaders
 constexpr std::string_view kNotAssigned = "is not assigned to this broker in the metadata";
 
 void apply_verdict(const ReplicaVerdict& verdict, Log& log) {
@@ -389,17 +388,20 @@ void LogOpener::store_loss(StepHold hold, const TopicPartition& id, std::unique_
 void LogOpener::start_background() {
   for (size_t root = 0; root < background_.size(); ++root) {
     Background& of_root = background_[root];
-    while (of_root.running < kMaxBackgroundCreations && !of_root.queue.empty()) {
+    if (of_root.running || of_root.queue.empty()) continue;
+    std::vector<Creation> creations;
+    while (creations.size() < DataDirectories::kCreatedTogether && !of_root.queue.empty()) {
       const auto next = of_root.queue.extract(of_root.queue.begin());
-      ++of_root.running;
       replicas_.set(next.key(), LogState::kOpening);
-      const StepHold step = replicas_.begin_step([this, root](Step& ended) {
-        parts_.roles.start_following(ended);
-        --background_[root].running;
-        start_background();
-      });
-      create_all(*step, root, {{next.key(), next.mapped()}});
+      creations.push_back({next.key(), next.mapped()});
     }
+    of_root.running = true;
+    const StepHold step = replicas_.begin_step([this, root](Step& ended) {
+      parts_.roles.start_following(ended);
+      background_[root].running = false;
+      start_background();
+    });
+    create_all(*step, root, std::move(creations));
   }
 }
 
@@ -410,10 +412,14 @@ void LogOpener::create_all(Step& step, size_t root, std::vector<Creation> creati
     replicas_.use_name(names.emplace_back(replicas_.table().log(creation.id).topic, creation.id.partition));
   auto on_forgotten = [this, hold = step.hold(), root, names,
                        creations = std::move(creations)](Status forgotten) mutable {
-    for (size_t i = 0; i < creations.size(); ++i) {
-      if (forgotten) {
-        create(*hold, root, creations[i]);
-      } else {
+    if (forgotten) {
+      for (std::span<const Creation> rest = creations; !rest.empty();) {
+        const size_t count = std::min(rest.size(), DataDirectories::kCreatedTogether);
+        create(*hold, root, rest.first(count));
+        rest = rest.subspan(count);
+      }
+    } else {
+      for (size_t i = 0; i < creations.size(); ++i) {
         not_created(root, creations[i].id, forgotten.error());
         end_opening(creations[i].id);
         replicas_.release_name(names[i]);
@@ -424,29 +430,40 @@ void LogOpener::create_all(Step& step, size_t root, std::vector<Creation> creati
   parts_.checkpoints.forget(root, names, std::move(on_forgotten));
 }
 
-void LogOpener::create(Step& step, size_t root, const Creation& creation) {
-  const LogName name(replicas_.table().log(creation.id).topic, creation.id.partition);
-  auto on_created = [this, hold = step.hold(), root, name,
-                     creation](Result<std::unique_ptr<Log>> log) mutable {
-    const TopicPartition& id = creation.id;
-    if (!log) {
-      not_created(root, id, log.error());
-    } else if (p_.directories.failed(root)) {
-      create_elsewhere(id);
-    } else {
-      const bool late = creation.late || hold->is_over();
-      host(*hold, id, std::move(*log));
-      if (late && p_.on_directory_changed) p_.on_directory_changed(replicas_.image(), id);
-    }
-    end_opening(id);
-    replicas_.release_name(name);
-    hold.release();
-  };
-  LogOpen how = how_to_open(name.first);
-  const auto verdict = verdicts_.find(creation.id);
-  if (verdict != verdicts_.end()) how.status = verdict->second.status;
-  p_.directories.create(root, name.first, name.second, creation.id.topic_id, std::move(how),
-                        std::move(on_created));
+void LogOpener::create(Step& step, size_t root, std::span<const Creation> creations) {
+  std::vector<NewLog> logs;
+  std::vector<StepHold> holds;
+  for (const Creation& creation : creations) {
+    const std::string& topic = replicas_.table().log(creation.id).topic;
+    logs.push_back({topic, creation.id.partition, creation.id.topic_id, how_to_open(topic)});
+    const auto verdict = verdicts_.find(creation.id);
+    if (verdict != verdicts_.end()) logs.back().how.status = verdict->second.status;
+    holds.push_back(step.hold());
+  }
+  p_.directories.create(
+      root, std::move(logs),
+      [this, root, holds = std::move(holds), all = std::vector(creations.begin(), creations.end())](
+          size_t index, Result<std::unique_ptr<Log>> log) mutable {
+        on_created(*holds[index], root, all[index], std::move(log));
+        holds[index].release();
+      });
+}
+
+void LogOpener::on_created(Step& step, size_t root, const Creation& creation,
+                           Result<std::unique_ptr<Log>> log) {
+  const TopicPartition& id = creation.id;
+  const LogName name(replicas_.table().log(id).topic, id.partition);
+  if (!log) {
+    not_created(root, id, log.error());
+  } else if (p_.directories.failed(root)) {
+    create_elsewhere(id);
+  } else {
+    const bool late = creation.late || step.is_over();
+    host(step, id, std::move(*log));
+    if (late && p_.on_directory_changed) p_.on_directory_changed(replicas_.image(), id);
+  }
+  end_opening(id);
+  replicas_.release_name(name);
 }
 
 void LogOpener::not_created(size_t root, const TopicPartition& id, const Error& error) {

@@ -1,13 +1,14 @@
 // LogOpener: performs next_action() for replicas that have no open log: it clears their names, and loads or creates their logs.
 // Owner: the control lane.
 //
-// Logs of new partitions that another broker leads are created in the background, a few at a time for each directory. No client
+// Logs of new partitions that another broker leads are created in the background, one group at a time for each directory. No client
 // asks for them here, and a broker that joins may get thousands, for which no change of a leader is to wait.
 #pragma once
 #include <atomic>
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "replication/driver/replica_roles.h"
@@ -64,7 +65,7 @@ class LogOpener {
   };
   struct Background {
     std::map<TopicPartition, bool> queue;  // Creation::late
-    size_t running = 0;
+    bool running = false;
   };
   struct Batch {
     std::vector<std::vector<Creation>> creations;  // by root
@@ -89,7 +90,8 @@ class LogOpener {
   void load(Step& step, const TopicPartition& id, FoundLogs::Entry entry, bool partial_copy);
   void store_loss(StepHold hold, const TopicPartition& id, std::unique_ptr<Log> log);
   void create_all(Step& step, size_t root, std::vector<Creation> creations);
-  void create(Step& step, size_t root, const Creation& creation);
+  void create(Step& step, size_t root, std::span<const Creation> creations);
+  void on_created(Step& step, size_t root, const Creation& creation, Result<std::unique_ptr<Log>> log);
   void not_created(size_t root, const TopicPartition& id, const Error& error);
   void create_elsewhere(const TopicPartition& id);
   void host(Step& step, const TopicPartition& id, std::unique_ptr<Log> log);

@@ -126,8 +126,9 @@ TEST(ReplicaCluster, records_are_deleted_once_the_one_that_is_waited_for_is_fenc
 void leave_behind(ReplicaCluster& c) {
   ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 20s));
   c.world().network().isolate(2);
+  c.produce(0, 20'000);  // a follower that has all records stays in the ISR
   ASSERT_TRUE(c.world().run_until([&] { return c.registration(0).isr.size() == 2; }, 20s));
-  for (int i = 0; i < 30; ++i) c.produce(0);
+  for (int i = 1; i < 30; ++i) c.produce(0);
   ASSERT_TRUE(c.world().run_until([&] { return c.acked() == 30; }, 5s));
   // The one that is cut off counts until it is fenced: only the others are waited for then.
   c.fence(2);

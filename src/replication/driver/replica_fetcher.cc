@@ -99,6 +99,7 @@ void ReplicaFetcher::follow(FollowOrder order) {
   const auto [at, is_new] =
       partitions_.try_emplace(order.id, Followed{order.topic, Follower(order.epoch, order.position)});
   if (!is_new) at->second.follower.start(order.epoch, order.position);
+  if (!order.in_sync) joining_since_ = lane_.clock().now();
   refresh(order.id);
   wake();
   if (order.position.durable) return;
@@ -235,11 +236,20 @@ void ReplicaFetcher::round() {
       kFetchVersions);
 }
 
+// A replica joins the ISR with a fetch that comes after the leader has seen its broker unfenced. So after a start, the first fetches
+// wait only briefly.
+int32_t ReplicaFetcher::max_wait_ms() const {
+  constexpr int64_t kMinWaitMs = 25;
+  if (!joining_since_) return options_.max_wait_ms;
+  const int64_t brief_ms = std::max(kMinWaitMs, to_ms(lane_.clock().now() - *joining_since_) / 2);
+  return static_cast<int32_t>(std::min<int64_t>(brief_ms, options_.max_wait_ms));
+}
+
 ports::Kept<FetchRequest> ReplicaFetcher::request(const ReplicaFetchSession::Request& wanted) const {
   FetchRequest request;
   request.replica_id = options_.self.value;
   request.replica_state = {options_.self.value, broker_epoch_.value};
-  request.max_wait_ms = options_.max_wait_ms;
+  request.max_wait_ms = max_wait_ms();
   request.min_bytes = options_.min_bytes;
   request.max_bytes = options_.max_bytes;
   request.session_id = wanted.session_id;

@@ -48,6 +48,7 @@ struct FollowOrder {
   std::string topic;
   LeaderEpoch epoch;
   LogPosition position;
+  bool in_sync = true;
 };
 
 class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
@@ -93,6 +94,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void give_up_request();
   void wake();
   void round();
+  int32_t max_wait_ms() const;
   ports::Kept<protocol::FetchRequest> request(const ReplicaFetchSession::Request& wanted) const;
   void on_response(Result<Response> response);
   void take(const TopicPartition& id, const protocol::FetchResponse::PartitionData& data,
@@ -132,11 +134,12 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool connected_ = false;  // the last fetch got a response
   bool failing_ = false;    // said so in the log
   bool stopped_ = false;
-  io::Timer pause_;       // after a request that failed
-  io::Timer look_timer_;  // for the first partition whose back-off ends
-  io::Timer patience_;    // with a request that doesn't name all partitions
-  Instant gave_up_{};     // the last time
-  size_t questions_ = 0;  // about the leader's range that have no answer yet
+  io::Timer pause_;                       // after a request that failed
+  io::Timer look_timer_;                  // for the first partition whose back-off ends
+  io::Timer patience_;                    // with a request that doesn't name all partitions
+  Instant gave_up_{};                     // the last time
+  std::optional<Instant> joining_since_;  // when it last began to follow a partition outside the ISR
+  size_t questions_ = 0;                  // about the leader's range that have no answer yet
 };
 
 }  // namespace moldau

@@ -256,7 +256,8 @@ void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& ro
   if (taken.leads || !role.fetches || (taken.new_epoch && !role.at))
     unfollow(id);
   else if (hosted && taken.fetch_from && role.at)
-    step.orders().push_back({role.leader, *role.at, {id, hosted->topic, role.term.epoch, *taken.fetch_from}});
+    step.orders().push_back(
+        {role.leader, *role.at, {id, hosted->topic, role.term.epoch, *taken.fetch_from, role.in_sync}});
   if (step.is_over()) start_following(step);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "log/close_logs.h"
 #include "log/half_copy.h"
 
 namespace moldau {
@@ -14,6 +15,27 @@ struct Opened {
   Result<std::unique_ptr<Log>> log;
   Shortage shortage = Shortage::kNone;
 };
+
+struct Created : Opened {
+  std::string name;
+  bool is_retry = false;  // the last attempt may have left files
+};
+
+void create_in(LogDirectory& directory, std::vector<NewLog> logs, std::vector<Created>& outcomes) {
+  std::vector<NewLog> wanted;
+  for (size_t i = 0; i < logs.size(); ++i) {
+    Created& outcome = outcomes[i];
+    if (Status removed =
+            outcome.is_retry ? directory.remove_unfinished(outcome.name, outcome.shortage) : Status())
+      wanted.push_back(std::move(logs[i]));
+    else
+      outcome.log = std::unexpected(std::move(removed).error());
+  }
+  auto created = directory.create(std::move(wanted));
+  auto next = created.begin();
+  for (Created& outcome : outcomes)
+    if (outcome.log) outcome.log = std::move(*next++);
+}
 
 }  // namespace
 
@@ -30,7 +52,7 @@ DataDirectories::DataDirectories(io::Runtime& runtime, std::vector<std::unique_p
                           .pool = pool,
                           .id = id,
                           .loads = {.limit = static_cast<size_t>(recovery_threads)},
-                          .creations = {.limit = kCreatedTogether},
+                          .creations = {.limit = 2},  // a leader's logs do not wait for those of followers
                           .partitions = static_cast<size_t>(logs)});
   }
 }
@@ -110,13 +132,26 @@ void DataDirectories::run_next(size_t index, Line Root::*which) {
   Line& line = roots_[index].*which;
   while (line.running < line.limit && !line.waiting.empty()) {
     ++line.running;
-    Change next = std::move(line.waiting.front());
-    line.waiting.pop_front();
-    pool(index).run(lane_, std::move(next.work), [this, index, which, done = std::move(next.done)]() mutable {
-      --(roots_[index].*which).running;
-      done();
-      run_next(index, which);
-    });
+    // While thousands of logs wait to be loaded, a thread takes several. Otherwise it would idle after each until the lane has a turn.
+    constexpr size_t kMaxTaken = 32, kWaitingForEach = 100;
+    const size_t count =
+        which == &Root::loads ? std::min(1 + (line.waiting.size() / kWaitingForEach), kMaxTaken) : 1;
+    std::vector<io::Task> works, dones;
+    for (size_t i = 0; i < count; ++i, line.waiting.pop_front()) {
+      works.push_back(std::move(line.waiting.front().work));
+      dones.push_back(std::move(line.waiting.front().done));
+    }
+    pool(index).run(
+        lane_,
+        [works = std::move(works)]() mutable {
+          for (io::Task& work : works) work();
+        },
+        [this, index, which, dones = std::move(dones)]() mutable {
+          --(roots_[index].*which).running;
+          if (dones.size() > 1) run_next(index, which);
+          for (io::Task& done : dones) done();
+          run_next(index, which);
+        });
   }
 }
 
@@ -146,34 +181,34 @@ void DataDirectories::load(size_t root, const FoundLog& which, LogOpen how, LogD
          }});
 }
 
-void DataDirectories::create(size_t root, std::string topic, PartitionId partition, Uuid topic_id,
-                             LogOpen how, LogDone done) {
+void DataDirectories::create(size_t root, std::vector<NewLog> logs,
+                             std::move_only_function<void(size_t, Result<std::unique_ptr<Log>>)> done) {
   if (roots_[root].failed) {
     roots_[root].shortage = Shortage::kNone;
-    return done(refused(root));
+    for (size_t i = 0; i < logs.size(); ++i) done(i, refused(root));
+    return;
   }
-  ++roots_[root].partitions;
-  auto outcome = std::make_shared<Opened>();
-  LogDirectory& directory = *roots_[root].directory;
-  how.shortage = &outcome->shortage;
-  const std::string name = partition_directory_name(topic, partition);
-  how.witness = witness_.slot_for(name, {topic_id, partition});
-  const bool again = roots_[root].unfinished.erase(name) > 0;
-  Change creation{
-      [&directory, outcome, name, again, topic = std::move(topic), partition, topic_id,
-       how = std::move(how)]() mutable {
-        if (Status removed = again ? directory.remove_unfinished(name, outcome->shortage) : Status();
-            !removed)
-          outcome->log = std::unexpected(std::move(removed).error());
-        else
-          outcome->log = directory.create(topic, partition, topic_id, std::move(how));
-      },
-      [this, root, outcome, name, done = std::move(done)]() mutable {
-        if (!outcome->log) --roots_[root].partitions;
-        if (outcome->shortage != Shortage::kNone) roots_[root].unfinished.insert(name);
-        roots_[root].shortage = outcome->shortage;
-        done(std::move(outcome->log));
-      }};
+  roots_[root].partitions += logs.size();
+  const auto outcomes = std::make_shared<std::vector<Created>>(logs.size());
+  for (size_t i = 0; i < logs.size(); ++i) {
+    Created& outcome = (*outcomes)[i];
+    outcome.name = logs[i].name();
+    outcome.is_retry = roots_[root].unfinished.erase(outcome.name) > 0;
+    logs[i].how.shortage = &outcome.shortage;
+    logs[i].how.witness = witness_.slot_for(outcome.name, {logs[i].topic_id, logs[i].partition});
+  }
+  Change creation{[&directory = *roots_[root].directory, outcomes, logs = std::move(logs)]() mutable {
+                    create_in(directory, std::move(logs), *outcomes);
+                  },
+                  [this, root, outcomes, done = std::move(done)]() mutable {
+                    for (size_t i = 0; i < outcomes->size(); ++i) {
+                      Created& outcome = (*outcomes)[i];
+                      if (!outcome.log) --roots_[root].partitions;
+                      if (outcome.shortage != Shortage::kNone) roots_[root].unfinished.insert(outcome.name);
+                      roots_[root].shortage = outcome.shortage;
+                      done(i, std::move(outcome.log));
+                    }
+                  }};
   // Not before the changes that were asked for first: one of them may make room for its name.
   if (roots_[root].changes.running == 0) return queue(root, &Root::creations, std::move(creation));
   queue(root, &Root::changes,
@@ -254,33 +289,25 @@ void DataDirectories::write_checkpoint(size_t root, CheckpointKind kind, OffsetC
       std::move(done));
 }
 
-// Closing a log takes several syncs, and the file system commits those of logs that are closed together as one.
 void DataDirectories::close(Closing closing, Done done) {
-  struct State {
-    Closing closing;
-    Done done;
-    size_t left = 0;
-    Status status;
-  };
-  journals_.stop(root(closing.root).root());
+  const size_t index = closing.root;
+  journals_.stop(root(index).root());
   auto logs = std::exchange(closing.logs, {});
-  if (logs.empty() || roots_[closing.root].failed)
-    return write_last_files(std::move(closing), std::move(done));
-  const auto state = std::make_shared<State>(std::move(closing), std::move(done), logs.size());
-  for (auto& log : logs) {
-    auto closed = std::make_shared<Status>();
-    queue(state->closing.root, &Root::creations,
-          {[closed, log = std::move(log), now_ms = state->closing.now_ms]() mutable {
-             *closed = std::exchange(log, nullptr)->close(now_ms);
-           },
-           [this, state, closed] {
-             if (state->status) state->status = std::move(*closed);
-             state->closing.on_log_closed();
-             if (--state->left > 0) return;
-             if (!state->status) return state->done(std::move(state->status));
-             write_last_files(std::move(state->closing), std::move(state->done));
-           }});
-  }
+  if (logs.empty() || roots_[index].failed) return write_last_files(std::move(closing), std::move(done));
+  const auto report = [&lane = lane_, on_log_closed = closing.on_log_closed](size_t count) {
+    lane.post([on_log_closed, count] {
+      for (size_t i = 0; i < count; ++i) on_log_closed();
+    });
+  };
+  pool(index).call(
+      lane_,
+      [&directory = root(index), logs = std::move(logs), report]() mutable {
+        return close_logs(directory.files(), directory.root(), std::move(logs), report);
+      },
+      [this, closing = std::move(closing), done = std::move(done)](Status closed) mutable {
+        if (!closed) return done(std::move(closed));
+        write_last_files(std::move(closing), std::move(done));
+      });
 }
 
 void DataDirectories::write_last_files(Closing closing, Done done) {

@@ -1,6 +1,5 @@
 // DataDirectories: the broker's log.dirs. Everything here ends up in the directory's own pool; per directory one change at a
-// time, and beside it at most `recovery_threads` logs loading (num.recovery.threads.per.data.dir) and kCreatedTogether being
-// created or closed: what they wait for is the disk's syncs, and a file system has one for all who wait.
+// time, and beside it at most `recovery_threads` logs loading (num.recovery.threads.per.data.dir) and two groups of logs being created.
 // Owner: the control lane. `done` runs there.
 #pragma once
 #include <deque>
@@ -24,7 +23,8 @@ class DataDirectories {
     size_t root = 0;   // index into the roots
     std::string name;  // below it
   };
-  static constexpr size_t kCreatedTogether = 8;
+  // At most so many new logs share their syncs. A larger group could take longer than kStalledAfter.
+  static constexpr size_t kCreatedTogether = 512;
   using LogDone = std::move_only_function<void(Result<std::unique_ptr<Log>>)>;
   using Done = std::move_only_function<void(Status)>;
 
@@ -61,9 +61,9 @@ class DataDirectories {
   bool may_heal(size_t root) const { return shortage(root) != Shortage::kNone; }
 
   void load(size_t root, const FoundLog& which, LogOpen how, LogDone done);
-  // After the changes that were asked for before.
-  void create(size_t root, std::string topic, PartitionId partition, Uuid topic_id, LogOpen how,
-              LogDone done);
+  // After the changes that were asked for before. `done` is called for each log, with its index.
+  void create(size_t root, std::vector<NewLog> logs,
+              std::move_only_function<void(size_t, Result<std::unique_ptr<Log>>)> done);
   // Makes <topic>-<partition>.<suffix>-future.
   void create_future(size_t root, std::string topic, const TopicPartition& id, Uuid suffix, Done done);
   enum class Copied : uint8_t { kWhole, kPartly };
@@ -82,7 +82,6 @@ class DataDirectories {
     OffsetCheckpoint recovery_points, high_watermarks, log_starts, cleaned;
     bool clean = true;  // nothing is left that the next start would have to recover
     int64_t broker_epoch = -1;
-    WallMs now_ms = 0;
     std::function<void()> on_log_closed;
   };
   void close(Closing closing, Done done);

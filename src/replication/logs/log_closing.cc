@@ -71,7 +71,6 @@ void LogClosing::on_retired(size_t root) {
   closing.root = root;
   closing.on_log_closed = [this] { lines_.end(); };
   closing.broker_epoch = p_.broker_epoch;
-  closing.now_ms = p_.lane.clock().wall_ms();
   p_.directories.close(std::move(closing), on_closed);
 }
 

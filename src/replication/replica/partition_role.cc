@@ -220,9 +220,9 @@ void PartitionRole::on_diverging_fetch(const ports::FetchRequest& request, const
 
 void PartitionRole::propose(const std::optional<IsrChange>& change) const {
   if (!change || !host_.propose) return;
-  host_.logger.info("replication",
-                    fmt::format("{}: proposing the ISR {}{}", owner_.name(), text(change->isr),
-                                change->slack ? fmt::format(" with slack {}", *change->slack) : ""));
+  host_.logger.limited(io::Level::kInfo, "replication",
+                       fmt::format("{}: proposing the ISR {}{}", owner_.name(), text(change->isr),
+                                   change->slack ? fmt::format(" with slack {}", *change->slack) : ""));
   host_.propose(owner_.identity().id, *change);
 }
 

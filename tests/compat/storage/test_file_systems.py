@@ -1,6 +1,8 @@
 """Power losses, full disks and bad blocks on ext4, XFS and btrfs. The cases need root, and their nodes run as nobody."""
+import functools
 import itertools
 import os
+import re
 import time
 
 import pytest
@@ -97,6 +99,24 @@ def test_a_stop_that_cannot_flush_exits_with_1(context, kind):
     write(node, "t", b"x")
     disk.fail()
     assert node.process.terminate(30)[0] == 1
+
+
+@on_each_file_system
+@pytest.mark.alone  # a node shares its syncs only while little else waits to be written
+def test_many_partitions_survive_a_power_loss_after_their_creation_and_after_a_stop(context, kind):
+    node, partitions = node_on(context, kind, megabytes=1000), 600
+    os.sync()
+    create_on(node, "t", *[[1]] * partitions)
+    node.disk.cut_power()
+    assert sum("topic_id" in path.read_text() for path in node.data.glob("t-*/partition.metadata")) == partitions
+    node.start()
+    for partition in range(partitions):
+        wait_until(functools.partial(write, node, "t", b"x", partition=partition), 30, "a leader")
+    node.stop()
+    node.disk.cut_power()
+    before = len(node.log.read_text())
+    assert len(receive(node.start(), "t")) == partitions
+    assert not re.findall(" (WARN|ERROR) .*|counts as unclean", node.log.read_text()[before:])
 
 
 @on_each_file_system

@@ -58,7 +58,6 @@ class MarkedLogs {
     const std::string path = journal_path(log_dir, kJournalFile);
     const auto file = files_.open(path, io::OpenMode::kRead);
     if (!file && file.error().kind == io::IoError::Kind::kNotFound) return {};
-    if (file && (*file)->descriptor() >= 0) threads_ = kReplayThreads;  // otherwise the disk is simulated
     TRY_ASSIGN(std::string bytes, files_.read_whole(path, kMaxJournalBytes));
     const JournalContent content = parse_journal(as_bytes(journals_.emplace_back(std::move(bytes))));
     for (const auto& [log, token] : std::exchange(unresolved_, {})) {
@@ -170,7 +169,7 @@ class MarkedLogs {
   std::vector<std::string> marks_;
   std::map<std::string, ManifestMark> manifests_;  // by log
   std::string damage_;
-  size_t threads_ = 1;
+  const size_t threads_ = files_.usable_threads(kReplayThreads);
   std::mutex damage_mutex_;
 };
 
