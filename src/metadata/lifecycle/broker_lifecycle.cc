@@ -11,8 +11,7 @@ namespace {
 
 constexpr Duration kFirstRetry = std::chrono::milliseconds(100);
 constexpr Duration kMinHeartbeatInterval = std::chrono::milliseconds(10);  // the key may be zero or negative
-constexpr Duration kShutdownRetry =
-    std::chrono::milliseconds(50);  // the first answer mostly needs only another round
+constexpr Duration kReportInterval = std::chrono::milliseconds(50);        // L6
 
 bool is_starting(BrokerState state) {
   return state == BrokerState::kStarting || state == BrokerState::kRecovery;
@@ -78,6 +77,7 @@ void BrokerLifecycle::begin_shutdown(Instant now) {
   if (state_ == BrokerState::kRunning) {
     enter(BrokerState::kPendingControlledShutdown);
     give_up_at_ = now + options_.session_timeout;
+    shutdown_began_ = now;
     send_at(now);
   } else if (state_ != BrokerState::kPendingControlledShutdown && state_ != BrokerState::kShuttingDown) {
     enter(BrokerState::kShuttingDown);  // nobody counts on it yet
@@ -112,7 +112,8 @@ void BrokerLifecycle::on_heartbeat(Instant now, const protocol::BrokerHeartbeatR
   if (state_ == BrokerState::kPendingControlledShutdown) {
     give_up_at_ = now + options_.session_timeout;
     if (response.should_shut_down) enter(BrokerState::kShuttingDown);
-    if (!std::exchange(asked_to_shut_down_, true)) wait = std::min(wait, kShutdownRetry);
+    // The pauses grow, because a broker of Kafka reports only with its next regular heartbeat.
+    wait = std::min(wait, std::max(kMinHeartbeatInterval, (now - shutdown_began_) / 4));
   }
   send_at_.reset();
   if (state_ != BrokerState::kShuttingDown) send_at_ = std::exchange(again_, false) ? now : now + wait;
@@ -155,8 +156,12 @@ BrokerLifecycle::Output BrokerLifecycle::poll(Instant now, Offset metadata_end) 
     send_at_.reset();
   }
   out.entered = std::exchange(entered_, {});
+  if (peer_shutting_down_ && metadata_end > reported_end_ && send_at_ && failures_ == 0)
+    send_at_ = std::min(*send_at_, sent_at_ + kReportInterval);
   if (in_flight_ || !controller_known_ || !send_at_ || *send_at_ > now) return out;
   send_at_.reset();
+  sent_at_ = now;
+  reported_end_ = metadata_end;
   in_flight_ = true;
   superseded_ = false;
   const bool renews = outdated_ && last_sent_heartbeat_ && state_ == BrokerState::kRunning;  // L5

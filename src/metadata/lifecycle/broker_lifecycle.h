@@ -18,6 +18,8 @@
 //   L4  a broker whose registration isn't known any more (STALE_BROKER_EPOCH) registers again, once its metadata shows that no
 //       successor has its id
 //   L5  a running broker renews an outdated registration, with a heartbeat between any two attempts
+//   L6  a controlled shutdown ends once the other brokers have reported the metadata that has moved its leaders. So meanwhile they
+//       report new metadata within 50 ms, and the stopping broker asks every 10 ms at first
 #pragma once
 #include <optional>
 #include <string>
@@ -84,6 +86,7 @@ class BrokerLifecycle {
     if (state_ == BrokerState::kStarting) give_up_at_ = now + options_.registration_timeout;
   }
   void heartbeat_soon(Instant now);  // there are log ends to report
+  void set_peer_shutting_down(bool shutting_down) { peer_shutting_down_ = shutting_down; }  // L6
   // The registration lacks fields that the current metadata.version has.
   void set_registration_outdated(bool outdated) { outdated_ = outdated; }
   // Of the registration with this broker's id in its metadata; -1: there is none.
@@ -126,9 +129,12 @@ class BrokerLifecycle {
   bool controller_known_ = false;
   bool in_flight_ = false;
   bool again_ = false;  // something happened while a request was in flight: the next goes at once
-  bool asked_to_shut_down_ = false;
+  bool peer_shutting_down_ = false;
   int failures_ = 0;
   Instant give_up_at_;  // of registering, or of the controlled shutdown
+  Instant shutdown_began_;
+  Instant sent_at_;
+  Offset reported_end_{0};  // of the metadata, in the last request
   std::optional<Instant> send_at_;
   std::vector<Uuid> offline_dirs_;
   std::vector<BrokerState> entered_;

@@ -217,11 +217,33 @@ TEST_F(BrokerLifecycleTest, S112_controlled_shutdown_asks_until_it_may_go) {
   broker_.on_heartbeat(now_, answer(true, false));
   Duration waited;
   ASSERT_TRUE(wait(&waited).heartbeat);
-  EXPECT_EQ(waited, milliseconds(50));
+  EXPECT_EQ(waited, milliseconds(10));
+  now_ += milliseconds(990);
+  broker_.on_heartbeat(now_, answer(true, false));
+  ASSERT_TRUE(wait(&waited).heartbeat);
+  EXPECT_EQ(waited, milliseconds(250));
   broker_.on_heartbeat(now_, answer(true, true, true));
   poll();
   EXPECT_EQ(states_, "STARTING RECOVERY RUNNING PENDING_CONTROLLED_SHUTDOWN SHUTTING_DOWN ");
   EXPECT_FALSE(broker_.next());
+}
+
+TEST_F(BrokerLifecycleTest, new_metadata_is_reported_promptly_while_another_broker_shuts_down) {
+  broker_.start(now_);
+  broker_.set_ready(now_);
+  poll();
+  broker_.on_registered(now_, BrokerEpoch(20));
+  poll();
+  broker_.on_heartbeat(now_, answer(true, false));
+  now_ += milliseconds(100);
+  EXPECT_FALSE(broker_.poll(now_, Offset(30)).heartbeat);
+  broker_.set_peer_shutting_down(true);
+  EXPECT_EQ(broker_.poll(now_, Offset(30)).heartbeat.value().current_metadata_offset, 29);
+  broker_.on_heartbeat(now_, answer(true, false));
+  broker_.poll(now_, Offset(30));
+  EXPECT_EQ(broker_.next(), now_ + seconds(2));
+  broker_.poll(now_, Offset(31));
+  EXPECT_EQ(broker_.next(), now_ + milliseconds(50));
 }
 
 TEST_F(BrokerLifecycleTest, a_shutdown_that_no_controller_answers_ends_with_the_session) {

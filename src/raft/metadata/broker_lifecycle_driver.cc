@@ -21,7 +21,21 @@ BrokerLifecycleDriver::BrokerLifecycleDriver(io::Runtime& runtime, ports::Contro
 
 void BrokerLifecycleDriver::start() {
   broker_.start(now());
+  watch_metadata();
   poll();
+}
+
+void BrokerLifecycleDriver::watch_metadata() {
+  follower_.when_published(follower_.published_end() + int64_t{1}, lifetime_.guard([this] {
+    bool is_awaited = false;
+    follower_.images().current(lane_).brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+      is_awaited =
+          is_awaited || (id != broker_.options().id && broker.in_controlled_shutdown && !broker.fenced);
+    });
+    broker_.set_peer_shutting_down(is_awaited);
+    watch_metadata();
+    if (is_awaited) poll();
+  }));
 }
 
 void BrokerLifecycleDriver::register_as_unclean(const Uuid& incarnation) {

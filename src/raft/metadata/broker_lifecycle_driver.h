@@ -48,6 +48,7 @@ class BrokerLifecycleDriver final : public RaftListener {
 
  private:
   void poll();
+  void watch_metadata();
   bool is_registration_outdated() const;
   void send(protocol::BrokerRegistrationRequest request);
   void send(protocol::BrokerHeartbeatRequest request);
