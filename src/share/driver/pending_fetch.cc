@@ -41,7 +41,19 @@ PendingFetch::Next PendingFetch::advance(Instant now) {
 }
 
 void PendingFetch::add_measure(const TopicPartition& id, int64_t bytes) {
+  const std::lock_guard lock(measures_mutex_);
   measured_bytes_ += bytes - std::exchange(measures_[id], bytes);
+}
+
+bool PendingFetch::waits_despite(const TopicPartition& id, int64_t bytes) {
+  if (!measuring_) return false;
+  const std::lock_guard lock(measures_mutex_);
+  int64_t& measure = measures_[id];
+  const int64_t total = measured_bytes_ + bytes - measure;
+  if (total >= request_.min_bytes) return false;
+  measure = bytes;
+  measured_bytes_.store(total, std::memory_order_relaxed);
+  return true;
 }
 
 void PendingFetch::add_records(ports::ShareFetched fetched) {

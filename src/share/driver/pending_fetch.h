@@ -5,6 +5,7 @@
 #pragma once
 #include <atomic>
 #include <map>
+#include <mutex>
 #include <optional>
 
 #include "ports/shares.h"
@@ -35,6 +36,8 @@ class PendingFetch {
   Instant deadline() const { return deadline_.load(); }
   // True if the caller runs it now.
   bool claim();
+  // Notes that the partition has `bytes` for it, but only if it then goes on waiting for min_bytes. That spares it a round.
+  bool waits_despite(const TopicPartition& id, int64_t bytes);
   void cancel() { cancelled_ = true; }
   bool is_abandoned() const { return cancelled_ || (request_.client_gone && request_.client_gone->load()); }
 
@@ -72,9 +75,10 @@ class PendingFetch {
   size_t visited_ = 0;
   int64_t records_left_;
   int64_t bytes_left_;
-  bool measuring_;
+  std::atomic<bool> measuring_;
   bool has_urgent_error_ = false;
-  int64_t measured_bytes_ = 0;
+  std::mutex measures_mutex_;
+  std::atomic<int64_t> measured_bytes_ = 0;
   std::map<TopicPartition, int64_t> measures_;
   std::map<TopicPartition, Error> errors_;
   std::vector<ports::ShareFetched> results_;

@@ -18,6 +18,13 @@ class PartitionLane;
 
 namespace moldau::delivery {
 
+// The bytes of a partition's batches between two offsets.
+struct Measure {
+  TopicPartition partition;
+  Offset first, end;
+  int64_t bytes = 0;
+};
+
 struct ShareHost {
   io::Lane& lane;
   io::Logger& logger;
@@ -36,6 +43,7 @@ struct ShareHost {
   int64_t state_failures = 0;
   int timestamp_reads = 0;  // in progress
   BatchSlicer slicer = {};
+  std::optional<Measure> last_measure = {};
 
   Instant now() const { return lane.clock().now(); }
   const ClusterImage& image() const { return images.current(lane); }

@@ -46,10 +46,18 @@ void ShareLane::wake_fetches(Hosted& partition) {
     return supply != SharePartition::Supply::kNothing && supply != SharePartition::Supply::kBusy;
   };
   for (uint64_t last = 0; has_result();) {
+    // One fetch's read has counted the bytes for all that wait for more than min_bytes.
+    const std::optional<int64_t> measured = partition.measured_bytes();
     const Subscription* oldest = nullptr;
-    for (const Subscription* each : partition.subscriptions) {
-      const bool waits = !each->offered && each->turn == each->member->turn && !each->member->fetch.expired();
-      if (waits && each->turn > last && (!oldest || each->turn < oldest->turn)) oldest = each;
+    for (Subscription* each : partition.subscriptions) {
+      if (each->offered || each->turn != each->member->turn || each->turn <= last ||
+          each->member->fetch.expired())
+        continue;
+      const Fetch fetch = measured ? each->member->fetch.lock() : nullptr;
+      if (fetch && fetch->waits_despite(partition.key().partition, *measured))
+        each->offered = true;
+      else if (!oldest || each->turn < oldest->turn)
+        oldest = each;
     }
     if (!oldest) return;
     last = oldest->turn;

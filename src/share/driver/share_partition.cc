@@ -84,6 +84,15 @@ SharePartition::Supply SharePartition::supply() {
   return wanted && wanted->first < readable_end(*partition) ? Supply::kRecords : Supply::kNothing;
 }
 
+std::optional<int64_t> SharePartition::measured_bytes() {
+  const std::optional<Measure>& last = host_.last_measure;
+  const bool is_current = last && last->partition == key_.partition && supply() == Supply::kRecords &&
+                          !stored_.window()->offers_last_attempt() &&
+                          last->first == stored_.window()->wanted(1)->first &&
+                          last->end == readable_end(*host_.partitions.find(key_.partition));
+  return is_current ? std::optional(last->bytes) : std::nullopt;
+}
+
 bool SharePartition::may_not_take_next(const ports::ShareMember& member) {
   return stored_.window()->offers_last_attempt() && host_.last_attempts.is_held_by(member);
 }
@@ -128,6 +137,7 @@ void SharePartition::on_read(PendingFetch& fetch, Holder holder, const Window::W
     return;
   }
   if (!fetch.is_measuring()) return acquire(fetch, holder, wanted, std::move(read));
+  if (!read.more) host_.last_measure = {key_.partition, wanted.first, read.readable_end, read.records.length};
   const bool cannot_grow = read.more && (read.readable_end == partition->log().log_end() ||
                                          partition->log().is_remote(wanted.first));
   fetch.add_measure(key_.partition, cannot_grow ? fetch.request().min_bytes : read.records.length);

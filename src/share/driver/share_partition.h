@@ -42,6 +42,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Supply supply();
   // Call it after supply() has returned kRecords. It has ended unless is_reading().
   void read(const std::shared_ptr<PendingFetch>& fetch, Holder holder);
+  // The bytes that a read would find now, if the lane's last one has measured them all.
+  std::optional<int64_t> measured_bytes();
   bool is_reading() const { return reading_; }
   void after_read(io::Task task) { after_read_ = std::move(task); }
 

@@ -245,6 +245,22 @@ TEST_P(SharesTest, MinBytesTakesNoLocksWhileItWaits) {
   EXPECT_EQ(fetch("a"), "1-1/1");
 }
 
+TEST_P(SharesTest, OneReadMeasuresForAllThatWaitForMinBytes) {
+  request_.max_wait = 60s;
+  request_.min_bytes = 100'000;
+  std::vector<Pending> waiting;
+  waiting.reserve(20);
+  for (int i = 0; i < 20; ++i) waiting.push_back(waiting_fetch("m" + std::to_string(i)));
+  request_.min_bytes = 100;
+  const Pending last = waiting_fetch("last");
+  bench_.produce("t");
+  bench_.world().run_for(100ms);
+  EXPECT_FALSE(*last);
+  bench_.produce("u");
+  EXPECT_EQ(await(last), "0-0/1 0-0/1") << "it has learnt the bytes of t without a read";
+  EXPECT_TRUE(std::ranges::none_of(waiting, [](const Pending& each) { return each->has_value(); }));
+}
+
 TEST_P(SharesTest, BackoffDelaysRedelivery) {
   configure("share.delivery.backoff.ms", "3000");
   deliver(1);
