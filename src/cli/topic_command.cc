@@ -94,6 +94,8 @@ Result<protocol::CreateTopicsRequest> create_request(const Session& session, con
 }
 
 Status create(Session& session, const CreateOptions& options) {
+  if (!options.dry_run)
+    expect_new_partitions(session.cluster, std::ssize(options.names) * options.partitions);
   TRY_ASSIGN(const auto request, create_request(session, options));
   for (const auto& given : request.topics.front().configs)
     if (const auto warning = unknown_key_warning(ConfigKind::kTopic, given.name)) session.warn(*warning);
@@ -310,6 +312,8 @@ struct AlterOptions {
 };
 
 Status alter(Session& session, const AlterOptions& options) {
+  if (!options.dry_run)
+    expect_new_partitions(session.cluster, std::ssize(options.names) * options.partitions);
   protocol::CreatePartitionsRequest request;
   request.timeout_ms = session.cluster.timeout_ms();
   request.validate_only = options.dry_run;

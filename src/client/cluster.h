@@ -101,6 +101,7 @@ class Cluster {
   }
   Wire& wire() { return wire_; }
   Duration timeout() const { return options_.timeout; }
+  void set_timeout(Duration timeout) { options_.timeout = timeout; }
   int32_t timeout_ms() const;
   // For details that a command can do without, so that a stalled broker does not hold it up: 2 s by default.
   Duration short_timeout() const;

@@ -93,6 +93,13 @@ Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name) {
   }
 }
 
+void expect_new_partitions(Cluster& cluster, int64_t count) {
+  constexpr int64_t kPerTimeout = 1000, kMaxTimeouts = 10;  // a request creates at most 10,000
+  if (count <= kPerTimeout) return;
+  cluster.set_timeout(cluster.timeout() * std::min(kMaxTimeouts, (count + kPerTimeout - 1) / kPerTimeout));
+  cluster.report_wait(fmt::format("the brokers to create the logs of {} partitions", count));
+}
+
 std::vector<TopicInfo> wait_until_shown(Cluster& cluster, std::span<const std::string> names,
                                         const std::function<bool(const TopicInfo&)>& shows_change) {
   if (names.empty()) return {};

@@ -42,6 +42,8 @@ Result<std::vector<TopicInfo>> all_topics(Cluster& cluster);
 Result<std::vector<TopicInfo>> named_topics(Cluster& cluster, std::span<const std::string> names);
 // One that is there; waits for it if its leaders are still being elected. Error: a sentence with the name.
 Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name);
+// Before a request that creates so many partitions. Its response waits for their logs, so the timeout then applies to each 1,000.
+void expect_new_partitions(Cluster& cluster, int64_t count);
 // After a change of topics: waits until the broker that answers Metadata requests shows it, so that the next command finds it.
 // Gives up silently after the cluster's short timeout, as the change itself has succeeded. Returns the topics as last seen.
 std::vector<TopicInfo> wait_until_shown(Cluster& cluster, std::span<const std::string> names,
