@@ -43,6 +43,7 @@ import figures_idle
 import figures_leader_kill
 import figures_mirror
 import figures_node
+import figures_operations
 import figures_perf_test
 import figures_quorum
 import figures_quota
@@ -50,6 +51,7 @@ import figures_scale
 import figures_share
 import figures_synced
 import figures_test_run
+import figures_throughput
 import figures_tier
 import figures_tls
 import jit
@@ -61,10 +63,10 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
-           *figures_scale.FIGURES, *figures_mirror.FIGURES, *figures_test_run.FIGURES]
+           *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_throughput.FIGURES, *figures_mirror.FIGURES, *figures_test_run.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "slow-sync", "cluster-slow-sync", "app", "cluster-app", "small-heap",
-                "cluster-secured"]
+                "cluster-secured", "throughput"]
 DEFAULT_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "synced", "cluster-synced", "app", "cluster-app", "run", "small", "counts",
                "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
 # The default set measures these groups without Apache Kafka: its session timeouts and restarts would add five minutes.

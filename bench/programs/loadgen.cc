@@ -37,7 +37,7 @@ constexpr const char* kUsage =
     "  --secs S --warmup S     measured for 10 s after 1 s\n"
     "  --requests N            stop after so many answers; 0: don't\n"
     "  --once 0|1              1: stop when the fetches have reached the ends of the logs\n"
-    "  --tail 0|1              1: with --rate, also consume the topic, which must be empty, and time that\n"
+    "  --tail 0|1              1: also consume the topic, which must be empty; with --rate, time that\n"
     "  --timeline FILE         write a line for each request: when it was due in s, and its latency in ms\n"
     "  --max-bytes N --min-bytes N --wait-ms N   of a fetch: 1048576, 1, 0\n";
 
@@ -88,7 +88,7 @@ Options parse(int argc, char** argv) {
   }
   if (o.mode != "produce" && o.mode != "fetch") usage(2);
   if (o.conns < 1 || o.depth < 1 || o.batch.records < 1 || o.batch.record_bytes < 0) usage(2);
-  if (o.tail && (o.mode != "produce" || o.rate <= 0 || o.requests > 0 || !o.tls.empty())) usage(2);
+  if (o.tail && (o.mode != "produce" || o.requests > 0 || !o.tls.empty())) usage(2);
   return o;
 }
 
@@ -226,8 +226,11 @@ int run(const Options& o) {
       totals.latencies.percentile_ms(.5), totals.latencies.percentile_ms(.99),
       totals.latencies.percentile_ms(.999), totals.latencies.percentile_ms(1));
   if (o.tail)
-    std::printf(", \"consumed\": %zu, \"consume_p50_ms\": %.3f, \"consume_p999_ms\": %.3f", consumed.count(),
-                consumed.percentile_ms(.5), consumed.percentile_ms(.999));
+    std::printf(
+        ", \"consumed\": %zu, \"consumed_per_s\": %.1f, \"consume_p50_ms\": %.3f, \"consume_p99_ms\": %.3f, "
+        "\"consume_p999_ms\": %.3f",
+        consumed.count(), static_cast<double>(consumed.count()) / o.secs, consumed.percentile_ms(.5),
+        consumed.percentile_ms(.99), consumed.percentile_ms(.999));
   std::puts("}");
   return totals.errors > 0 ? 1 : 0;
 }

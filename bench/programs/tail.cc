@@ -33,6 +33,8 @@ class Consumer {
     if (answer.error != 0) die("a consumer got error " + std::to_string(answer.error));
     const int64_t end = walk_batches(answer.records).next_offset;
     for (; offset_ < end; offset_ += shape_.batch_records) {
+      if (shape_.interval_ns == 0) next_due_ns_ = now;
+      if (has_all()) break;
       if (next_due_ns_ > now) die("--tail needs an empty topic that nobody else produces to");
       count_next(now, latencies);
     }
@@ -40,7 +42,7 @@ class Consumer {
   }
 
   void count_missing(int64_t now, Latencies& latencies) {
-    while (!has_all()) count_next(now, latencies);
+    while (shape_.interval_ns > 0 && !has_all()) count_next(now, latencies);
   }
 
  private:
@@ -72,6 +74,7 @@ void tail(const std::string& topic, const std::vector<TailedPartition>& partitio
   for (const TailedPartition& partition : partitions)
     sockets.push_back({consumers.emplace_back(topic, partition, shape).fd(), POLLIN, 0});
   while (!std::ranges::all_of(consumers, &Consumer::has_all) && now_ns() < give_up_ns) {
+    if (shape.interval_ns == 0 && now_ns() >= shape.stop_ns) break;
     if (poll(sockets.data(), sockets.size(), kPollMs) <= 0) continue;
     for (size_t i = 0; i < sockets.size(); ++i)
       if (sockets[i].revents != 0) consumers[i].receive(latencies);

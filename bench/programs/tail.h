@@ -17,6 +17,7 @@ struct TailedPartition {
 
 // Reads the partitions until every record that was due has arrived. Adds for each request the time from when it was due
 // until a fetch returned it. One that hasn't arrived at `give_up_ns` counts with the age that it has reached.
+// Without a rate, it adds a 0 for each request that it reads within the measured time.
 void tail(const std::string& topic, const std::vector<TailedPartition>& partitions, const LoadShape& shape,
           int64_t give_up_ns, Latencies& latencies);
 

@@ -1,0 +1,49 @@
+"""The figures by which people compare brokers: three nodes, three replicas, acks=all, 12 partitions and records of 1 KiB.
+
+A consumer reads every record. Only one system runs at a time, because idle JVMs would raise the other's latency."""
+import functools
+from typing import Any
+
+import jit
+from figures import Figure, Runs, Setting, SharedRuns, loadgen
+from figures_cluster import ClusterSubject
+
+PARTITIONS = 12
+BATCH_RECORDS = 16  # Kafka's default batch.size
+LATENCY_RATE = 10_000  # records/s
+PRODUCE = ["--mode", "produce", "--conns", PARTITIONS, "--batch-records", BATCH_RECORDS, "--record-bytes", 1024, "--acks", -1, "--tail", 1]
+SATURATING = [*PRODUCE, "--depth", 5]  # Kafka's default max.in.flight.requests.per.connection
+STEADY = [*PRODUCE, "--depth", 1000, "--rate", LATENCY_RATE / BATCH_RECORDS]
+
+
+def load(subject: Any, arguments: list[object], secs: float) -> dict[str, float]:
+    result: dict[str, float] = loadgen(subject.port, subject.fresh_topic(PARTITIONS, leader=None), arguments, secs)
+    assert result["unanswered"] == 0, result
+    return result
+
+
+def warm_with_both_loads(subject: Any, secs: float) -> None:
+    for arguments in (SATURATING, STEADY):
+        load(subject, arguments, secs / 2)
+
+
+@SharedRuns
+def measure(setting: Setting) -> Runs:
+    options, runs = vars(setting.options), {}
+    for name in setting.brokers():
+        subject = ClusterSubject(name, setting.folder / name)
+        try:
+            jit.warm(setting, subject.start(), functools.partial(warm_with_both_loads, subject))
+            rates = [load(subject, SATURATING, options["secs"])["consumed_per_s"] for _ in range(options["runs"])]
+            runs[name] = [load(subject, STEADY, options["secs"]) | {"rate": rate * BATCH_RECORDS} for rate in rates]
+        finally:
+            subject.stop()
+    return runs
+
+
+FIGURES = [
+    Figure("throughput", "three nodes, RF 3, acks=-1, 12 partitions, 16 × 1 KiB a request, one consumer: the highest rate", "records/s",
+           measure.of("rate"), above_kafka=1),
+    *(Figure(f"throughput-{key}", f"the same at {LATENCY_RATE:,} records/s: produce to consume, {key}", "ms", measure.of(f"consume_{key}_ms"),
+             share_of_kafka=1, group="throughput") for key in ("p50", "p99")),
+]
