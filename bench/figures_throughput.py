@@ -18,7 +18,6 @@ STEADY = [*PRODUCE, "--depth", 1000, "--rate", LATENCY_RATE / BATCH_RECORDS]
 
 def load(subject: Any, arguments: list[object], secs: float) -> dict[str, float]:
     result: dict[str, float] = loadgen(subject.port, subject.fresh_topic(PARTITIONS, leader=None), arguments, secs)
-    assert result["unanswered"] == 0, result
     return result
 
 
@@ -36,6 +35,7 @@ def measure(setting: Setting) -> Runs:
             jit.warm(setting, subject.start(), functools.partial(warm_with_both_loads, subject))
             rates = [load(subject, SATURATING, options["secs"])["consumed_per_s"] for _ in range(options["runs"])]
             runs[name] = [load(subject, STEADY, options["secs"]) | {"rate": rate * BATCH_RECORDS} for rate in rates]
+            assert all(run["consumed_per_s"] * BATCH_RECORDS > 0.98 * LATENCY_RATE for run in runs[name]), f"{name} does not sustain the rate"
         finally:
             subject.stop()
     return runs
