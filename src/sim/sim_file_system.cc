@@ -133,7 +133,10 @@ std::unique_ptr<SimFileSystem> SimFileSystem::after_power_loss(uint64_t seed, Lo
 void SimFileSystem::fail_write_back(const std::string& path) {
   const Node node = find(path);
   ASSERT(node, "fail_write_back of a file that isn't there");
-  if (node->dirty()) unreported_write_backs_.insert(node->id()), ++failed_write_backs_;
+  if (node->dirty()) {
+    unreported_write_backs_.insert(node->id());
+    ++failed_write_backs_;
+  }
   node->fail_write_back();
 }
 
