@@ -12,6 +12,7 @@ enum class State : uint8_t { kMirroring, kPaused, kStopping, kStopped };
 inline constexpr std::string_view kFailed = "FAILED";  // only partitions have this state
 inline constexpr std::string_view kLostStop =
     "the topic was stopped, but the metadata has lost that. Run `moldau mirror stop`";
+inline constexpr std::string_view kSourceDeleted = "the source's topic was deleted";
 std::string_view state_name(State state);
 
 struct Seal {
@@ -19,6 +20,8 @@ struct Seal {
   Offset last;        // of the last control batch
   LeaderEpoch epoch;  // likewise
 
+  // The first local write appends it.
+  static Seal deferred(Offset stop) { return {stop, stop, kNoLeaderEpoch}; }
   bool operator==(const Seal&) const = default;
   int32_t aborted() const { return last == stop ? 0 : static_cast<int32_t>(last - stop - 1); }
   std::string text() const;

@@ -16,7 +16,7 @@ void add_mirror_operations(const ClusterImage& image, json::Array& operations) {
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration&) {
       const bool is_awaited = mark.is_ending() ? !mark.seal(index) : !mark.failure(index).empty();
       if (is_awaited && waits.size() < kMostWaits)
-        waits.emplace_back(mark.is_ending() ? fmt::format("the seal of partition {}", index.value)
+        waits.emplace_back(mark.is_ending() ? fmt::format("the stop offset of partition {}", index.value)
                                             : fmt::format("the recovery of partition {}: {}", index.value,
                                                           mark.failure(index)));
     });

@@ -64,7 +64,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const std::optional<Leader>& leader() const { return role_.leader(); }
   size_t waiting_acks() const { return role_.waiting_acks(); }
   int64_t held_removals() const { return role_.compaction().held(); }
-  bool is_unsealed_copy() const { return moldau::is_unsealed_copy(owner_); }
+  bool is_unfinished_copy() const { return moldau::is_unfinished_copy(owner_); }
   bool lacks_disk_space() const { return owner_.lacks_disk_space(); }
 
   // ---- what the metadata log says; with has_log() only, otherwise ask when_back() first

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "replication/replica/mirror_rules.h"
 
 namespace moldau {
 namespace {
@@ -54,7 +55,7 @@ bool AppendVerifier::needs_verification(ProducerIdAndEpoch producer, AddMode mod
 void AppendVerifier::verify(TransactionalWriter writer, int32_t sequence, VerifyDone done) {
   ASSERT(host_.lane.inside() && needs_verification(writer.producer, writer.mode));
   if (const ProducerEntry* known = log().producers().find(writer.producer.id);
-      known && writer.producer.epoch < known->epoch) {
+      known && writer.producer.epoch < known->epoch && !is_seal_due(owner_)) {
     // A coordinator that accepts this has lost epochs. It learns that from its marker for this partition.
     if (writer.mode == AddMode::kImplicit)
       host_.verify_transaction(std::move(writer),

@@ -6,8 +6,16 @@
 namespace moldau {
 
 std::optional<LogSeal> own_seal(const PartitionLog& owner);  // not one that was copied from the source
-// The end of the log, and its producers, still belong to a mirror's source.
-bool is_unsealed_copy(const PartitionLog& owner);
+// The log's producers are still those of a mirror's source.
+bool lacks_seal(const PartitionLog& owner);
+// No transaction of the source has to be aborted, so the seal can wait for the first local write.
+bool can_defer_seal(const PartitionLog& owner);
+// The mirror has stopped, and the next write must append the seal first.
+bool is_seal_due(const PartitionLog& owner);
+// The end of the log still belongs to a mirror's source.
+inline bool is_unfinished_copy(const PartitionLog& owner) {
+  return lacks_seal(owner) && !is_seal_due(owner);
+}
 // Why clients may not change the log.
 std::optional<Error> mirror_refusal(const PartitionLog& owner);
 // Where a leader epoch of the source ends, for a client that has moved here. Nullopt: the epoch is a local one.

@@ -10,6 +10,7 @@
 #include "base/simulation_hooks.h"
 #include "record/control_record.h"
 #include "replication/replica/mirror_rules.h"
+#include "replication/replica/partition_mirror.h"
 
 namespace moldau {
 namespace {
@@ -90,7 +91,8 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
   ProduceRules rules = rules_for(appends.front().call);
   WallMs first_timestamp = -1;
   for (const BundledAppend& append : appends) {
-    if (refuse_append(append.call) || log().damage().stale_producer_state()) return false;
+    if (refuse_append(append.call) || log().damage().stale_producer_state() || is_seal_due(owner_))
+      return false;
     rules.request_version = append.call.produce_version;
     const auto verdict = host_.validator.validate_if_cheap(append.call.batches, rules);
     if (!verdict || !*verdict) return false;
@@ -279,6 +281,11 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
                         owner_.name() + " has no state for this producer, and an earlier batch may be "
                                         "missing; retry from the oldest unacknowledged batch"})};
   }
+  if (is_seal_due(owner_)) {
+    auto sealed = append_due_seal(owner_, role_, open_files);
+    if (!sealed) return Written{.outcome = failed_append(std::move(sealed).error())};
+    if (sealed->needs_open) return std::nullopt;
+  }
   ValidBatch& valid = *verdict;
   MutableBytes batches = call.batches;
   // Only a recompressed batch is elsewhere; all others are written from where they are.
@@ -322,7 +329,7 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
 // The log itself checks known producers, and that a transaction of version 2 starts with sequence number 0.
 bool PartitionAppender::may_overtake(const AppendCall& call) const {
   const auto batch = SequencedBatch::of(call.batches);
-  if (!batch || !is_new_producer(log(), batch->producer.id)) return false;
+  if (!batch || !(is_new_producer(log(), batch->producer.id) || is_seal_due(owner_))) return false;
   if (call.guard != kNoVerificationGuard && call.produce_version >= kFirstProduceWithImplicitAdd)
     return false;
   return !refusals_.admits(*batch, host_.lane.clock().now(),
@@ -393,7 +400,7 @@ std::optional<ports::AppendOutcome> PartitionAppender::append_marker(const Trans
                         .transaction_version = marker.transaction_version};
   if (auto refusal = refuse_append(call)) return refusal;
   // The transaction has no records here, and its marker would take an offset of the source.
-  if (is_unsealed_copy(owner_)) return ports::AppendOutcome{};
+  if (is_unfinished_copy(owner_)) return ports::AppendOutcome{};
   // A marker is neither compressed nor subject to the topic's limits.
   ProduceVerdict verdict = ValidBatch{
       .size = batch.size(), .timestamp_type = owner_.options().rules.timestamp_type, .max_timestamp = now_ms};

@@ -26,7 +26,24 @@ Result<mirror::Overlap> compare_with_stored(LogRead stored, Bytes of_source) {
   return mirror::compare_batches(batch.bytes, of_source);
 }
 
+Result<AppendResult> write_as_given(PartitionLog& owner, PartitionRole& role, Bytes batches,
+                                    OpenFiles open_files) {
+  auto appended = owner.log().append_as_follower(batches, {.origin = AppendOrigin::kReplication,
+                                                           .leader_epoch = role.epoch(),
+                                                           .now_ms = owner.host().stamp_ms(),
+                                                           .open_files = open_files});
+  owner.note_append(appended);
+  if (appended && !appended->needs_open) role.show_when_durable();
+  return appended;
+}
+
 }  // namespace
+
+Result<AppendResult> append_due_seal(PartitionLog& owner, PartitionRole& role, OpenFiles open_files) {
+  const std::string seal = build_mirror_seal(owner.identity().id.topic_id,
+                                             {owner.log().log_end(), role.epoch()}, owner.host().stamp_ms());
+  return write_as_given(owner, role, as_bytes(seal), open_files);
+}
 
 mirror::LocalLog PartitionMirror::local() const {
   const LogOptions& options = owner_.options().log;
@@ -52,16 +69,6 @@ std::optional<std::string_view> PartitionMirror::obstacle() {
   return std::nullopt;
 }
 
-Result<AppendResult> PartitionMirror::write(Bytes batches, OpenFiles open_files) {
-  auto appended = log().append_as_follower(batches, {.origin = AppendOrigin::kReplication,
-                                                     .leader_epoch = role_.epoch(),
-                                                     .now_ms = owner_.host().stamp_ms(),
-                                                     .open_files = open_files});
-  owner_.note_append(appended);
-  if (appended && !appended->needs_open) role_.show_when_durable();
-  return appended;
-}
-
 // Followers learn where an epoch starts from its first batch, so an empty one stands at the start of a gap there.
 Result<AppendResult> PartitionMirror::begin_epoch(const BatchHeader& first, OpenFiles open_files) {
   constexpr int64_t kMostCovered = 100'000;
@@ -69,7 +76,8 @@ Result<AppendResult> PartitionMirror::begin_epoch(const BatchHeader& first, Open
   if (first.base_offset() <= end || log().leader_epochs().epoch_for_offset(end - 1) == role_.epoch())
     return AppendResult{};
   const Offset last = std::min(first.base_offset() - 1, end + kMostCovered);
-  return write(
+  return write_as_given(
+      owner_, role_,
       as_bytes(empty_batch({.base_offset = end, .leader_epoch = role_.epoch()}, last, first.max_timestamp())),
       open_files);
 }
@@ -78,7 +86,7 @@ void PartitionMirror::append(Buffer batches, OpenFiles open_files, LogOwner::Don
   if (!leads_in(BatchHeader(batches.data()).leader_epoch()) || obstacle())
     return done(fail(ErrorCode::kNotLeaderOrFollower));
   auto appended = begin_epoch(BatchHeader(batches.data()), open_files);
-  if (appended && !appended->needs_open) appended = write(batches, open_files);
+  if (appended && !appended->needs_open) appended = write_as_given(owner_, role_, batches, open_files);
   if (!appended) return done(std::unexpected(appended.error()));
   if (!appended->needs_open) return done({});
   owner_.open_files(
@@ -111,15 +119,15 @@ void PartitionMirror::compare(Buffer of_source, const std::shared_ptr<ColdRead>&
 }
 
 void PartitionMirror::advance_log_start(Offset start) {
-  if (start <= log().log_start() || !is_unsealed_copy(owner_) ||
+  if (start <= log().log_start() || !is_unfinished_copy(owner_) ||
       !log().advance_log_start(start, role_.high_watermark(), "the source's has risen"))
     return;
   role_.watches().note_change();
   owner_.note_tier_event();
 }
 
-// The first seal marks the stop offset. If transactions are open, their markers and a second seal follow.
-void PartitionMirror::write_seal() {
+// The first call writes a seal, which marks the stop offset. The next writes the abort markers and a second seal.
+void PartitionMirror::abort_transactions() {
   if (checkpoint_.holds_appends() || log().damage().stale_producer_state() || log().pending_open()) return;
   const WallMs now_ms = owner_.host().stamp_ms();
   std::map<ProducerId, ProducerEntry> open;
@@ -134,28 +142,37 @@ void PartitionMirror::write_seal() {
     end = end + 1;
   }
   batches += build_mirror_seal(owner_.identity().id.topic_id, {end, role_.epoch()}, now_ms);
-  if (!write(as_bytes(batches), OpenFiles::kOnLane)) return;
+  if (!write_as_given(owner_, role_, as_bytes(batches), OpenFiles::kOnLane)) return;
   for (const auto& [producer, entry] : open)
     owner_.host().logger.warn(
         "mirror", fmt::format("{}: aborted the open transaction of the source's producer {} from offset {}",
                               owner_.name(), producer.value, entry.transaction_start.value));
 }
 
+// True once the log is committed and on this broker's disk below `end`, with its log start offset.
+bool PartitionMirror::make_durable(Offset end) {
+  const bool is_synced = log().synced_end() >= end,
+             has_durable_start = checkpoint_.log_start() >= log().log_start();
+  if (!is_synced && !log().flushing()) owner_.flush();
+  if (!has_durable_start) checkpoint_.write_log_start([] {});
+  return is_synced && has_durable_start && role_.high_watermark() >= end;
+}
+
 std::optional<mirror::Seal> PartitionMirror::seal() {
   const auto& mark = owner_.options().mirror;
   if (!mark || !mark->is_ending()) return std::nullopt;
   if (mark->state == mirror::State::kStopping && was_never_copied(owner_))
-    return mirror::Seal{Offset(0), Offset(0), kNoLeaderEpoch};
-  if (is_unsealed_copy(owner_)) write_seal();
-  if (is_unsealed_copy(owner_)) return std::nullopt;
-  const auto own = own_seal(owner_);
+    return mirror::Seal::deferred(Offset(0));
   const auto recorded = mark->seal(owner_.identity().id.partition);
+  if (lacks_seal(owner_) && can_defer_seal(owner_)) {
+    const auto deferred = mirror::Seal::deferred(log().log_end());
+    return deferred == recorded || make_durable(deferred.stop) ? std::optional(deferred) : std::nullopt;
+  }
+  if (lacks_seal(owner_)) abort_transactions();
+  if (lacks_seal(owner_)) return std::nullopt;
+  const auto own = own_seal(owner_);
   if (!own || !own->is_complete || (recorded && recorded->last == own->last)) return recorded;
-  const bool is_synced = log().synced_end() > own->last,
-             has_durable_start = checkpoint_.log_start() >= log().log_start();
-  if (!is_synced && !log().flushing()) owner_.flush();
-  if (!has_durable_start) checkpoint_.write_log_start([] {});
-  if (!is_synced || !has_durable_start || role_.high_watermark() <= own->last) return std::nullopt;
+  if (!make_durable(own->last + 1)) return std::nullopt;
   return mirror::Seal{own->first, own->last,
                       log().leader_epochs().epoch_for_offset(own->last).value_or(kNoLeaderEpoch)};
 }

@@ -9,6 +9,9 @@ namespace mirror {
 struct Seal;
 }
 
+// For the first local write after a stop, if is_seal_due().
+Result<AppendResult> append_due_seal(PartitionLog& owner, PartitionRole& role, OpenFiles open_files);
+
 class PartitionMirror {
  public:
   PartitionMirror(PartitionLog& owner, PartitionRole& role, PartitionCheckpoint& checkpoint)
@@ -32,16 +35,16 @@ class PartitionMirror {
     compare(std::move(of_source), nullptr, std::move(done));
   }
   void advance_log_start(Offset start);
-  // Takes the next steps towards a seal. Returns it once it is committed and on this broker's disk.
+  // Takes the next steps towards the stop. Returns the seal, or its place, once the copy is committed and on this broker's disk.
   std::optional<mirror::Seal> seal();
 
  private:
   Log& log() const { return owner_.log(); }
   void append(Buffer batches, OpenFiles open_files, LogOwner::Done done);
   Result<AppendResult> begin_epoch(const BatchHeader& first, OpenFiles open_files);
-  Result<AppendResult> write(Bytes batches, OpenFiles open_files);
   void compare(Buffer of_source, const std::shared_ptr<ColdRead>& answered, Compared done);
-  void write_seal();
+  void abort_transactions();
+  bool make_durable(Offset end);
 
   PartitionLog& owner_;
   PartitionRole& role_;

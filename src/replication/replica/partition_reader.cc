@@ -69,7 +69,7 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
   if (request.replica && role_.leader() &&
       !role_.accepts_records())  // no progress counts while the leader is accused
     return {.outcome = {.error = ErrorCode::kNotLeaderOrFollower}};
-  if (!request.replica && part.offset > log().log_end() && is_unsealed_copy(owner_))
+  if (!request.replica && part.offset > log().log_end() && is_unfinished_copy(owner_))
     return {.outcome = {.error = ErrorCode::kOffsetNotAvailable}};
   if (diverges(part, outcome)) {
     if (request.replica) role_.on_diverging_fetch(request, part);

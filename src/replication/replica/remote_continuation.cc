@@ -86,7 +86,7 @@ void RemoteContinuation::on_found(LeaderEpoch epoch, const Found& found) {
 
 // Only stable offsets are uploaded. A transaction that is still open there has lost its marker, and no coordinator will send another.
 void RemoteContinuation::abort_decided(LeaderEpoch epoch, OffsetAndEpoch last) {
-  if (is_unsealed_copy(owner_)) return finish(epoch, true);  // the source still has the marker
+  if (is_unfinished_copy(owner_)) return finish(epoch, true);  // the source still has the marker
   const Log& log = owner_.log();
   if (log.log_end() <= last.offset || log.leader_epochs().epoch_for_offset(last.offset) != last.epoch ||
       log.damage().stale_producer_state())
@@ -116,7 +116,7 @@ void RemoteContinuation::abort_decided(LeaderEpoch epoch, OffsetAndEpoch last) {
 bool RemoteContinuation::abort_remaining(PartitionAppender& appender) {
   const Log& log = owner_.log();
   const Offset stable = std::max(log.last_stable_offset(role_.high_watermark()), log.log_start());
-  if (owner_.uploaded_end(stable) <= stable || is_unsealed_copy(owner_)) return true;
+  if (owner_.uploaded_end(stable) <= stable || is_unfinished_copy(owner_)) return true;
   if (log.damage().stale_producer_state()) return false;
   std::map<ProducerId, ProducerEntry> decided;
   for (const auto& [producer, entry] : log.producers().entries())

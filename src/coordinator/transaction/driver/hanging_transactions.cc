@@ -45,7 +45,7 @@ void HangingTransactions::close() {
 // Nullopt also if the marker may still be in a mirror's source, or in damaged bytes.
 std::optional<HangingTransactions::Open> HangingTransactions::open_in(Partition& partition,
                                                                       ProducerId producer) {
-  if (!partition.has_log() || !partition.leads() || partition.is_unsealed_copy()) return std::nullopt;
+  if (!partition.has_log() || !partition.leads() || partition.is_unfinished_copy()) return std::nullopt;
   const Log& log = partition.log();
   const ProducerEntry* entry = log.producers().find(producer);
   if (!entry || !entry->in_transaction() || log.damage().stale_producer_state()) return std::nullopt;
