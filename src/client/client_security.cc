@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/ascii.h"
+#include "client/iam/iam_login.h"
 #include "config/keys.h"
 #include "config/value.h"
 #include "security/sasl/driver/jvm_settings.h"
@@ -66,6 +67,7 @@ Result<std::unique_ptr<io::Transport>> make_sasl_transport(io::Runtime& runtime,
       return invalid_config(fmt::format(
           "{} is a key of librdkafka. Use Java's keys: sasl.mechanism and sasl.jaas.config", key));
   }
+  if (is_iam_login(properties)) return make_iam_transport(runtime, below, properties);
   TRY_ASSIGN(sasl::LoginSettings login,
              sasl::read_client_login(properties, sasl::read_jvm_settings(runtime.files())));
   return sasl::make_login_transport(runtime, below, std::move(login), false);

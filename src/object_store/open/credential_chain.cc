@@ -93,7 +93,7 @@ void CredentialChain::give_up(std::string_view reason) {
 
 void CredentialChain::adopt(IssuedCredentials issued) {
   constexpr Duration kReread = std::chrono::seconds(10), kEarly = std::chrono::minutes(5);
-  if (!keys_ || !error_.empty())
+  if (parts_.logs && (!keys_ || !error_.empty()))
     parts_.runtime.logger().info("tiered", "using " + describe_source(refresh_->source));
   settings_.options.source = refresh_->source;
   keys_ = std::move(issued.keys);
@@ -112,7 +112,7 @@ void CredentialChain::finish(Result<IssuedCredentials> issued) {
     adopt(*std::move(issued));
   } else if (error_ != issued.error().message) {
     error_ = std::move(issued.error().message);
-    parts_.runtime.logger().limited(io::Level::kWarn, "tiered", error_);
+    if (parts_.logs) parts_.runtime.logger().limited(io::Level::kWarn, "tiered", error_);
   }
   refresh_.reset();
   is_rejected_ = false;

@@ -23,6 +23,7 @@ class CredentialChain final : public CredentialSource {
     io::Lane& lane;
     io::BlockingPool& pool;
     std::function<Result<io::Transport*>(const http::Url&)> transport_for;
+    bool logs = true;  // otherwise only get() tells of errors
   };
 
   CredentialChain(Parts parts, CredentialSettings settings)

@@ -44,15 +44,48 @@ std::string uri_encode(std::string_view text, std::string_view unreserved = "-._
   return encoded;
 }
 
+std::string query_text(const std::map<std::string, std::string>& query) {
+  std::string text;
+  for (const auto& [name, value] : query)
+    text += fmt::format("{}{}={}", text.empty() ? "" : "&", name, uri_encode(value));
+  return text;
+}
+
+std::string scope_of(const std::string& time, std::string_view region, std::string_view service) {
+  return fmt::format("{}/{}/{}/aws4_request", time.substr(0, time.find('T')), region, service);
+}
+
+std::string signature_of(std::string_view canonical, const std::string& time, std::string_view region,
+                         std::string_view service, std::string_view secret) {
+  Sha256 key = hmac_sha256(as_bytes(fmt::format("AWS4{}", secret)), time.substr(0, time.find('T')));
+  for (const std::string_view part : {region, service, std::string_view("aws4_request")})
+    key = hmac_sha256(key, part);
+  return in_hex(hmac_sha256(key, fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time,
+                                             scope_of(time, region, service), sha256_in_hex(canonical))));
+}
+
 }  // namespace
 
-SignedRequest sign(const Request& request, const Bucket& bucket, const SigningKeys& keys, WallMs now_ms) {
-  std::string path = bucket.path, query;
-  if (path.empty() || !request.key.empty()) path += "/" + uri_encode(request.key, "-._~/");
-  for (const auto& [name, value] : request.query)
-    query += fmt::format("{}{}={}", query.empty() ? "" : "&", name, uri_encode(value));
+std::string presign(Presigning request, const SigningKeys& keys, WallMs now_ms) {
+  const std::string time = signing_timestamp(now_ms);
+  request.query.insert(
+      {{"X-Amz-Algorithm", "AWS4-HMAC-SHA256"},
+       {"X-Amz-Credential", fmt::format("{}/{}", keys.id, scope_of(time, request.region, request.service))},
+       {"X-Amz-Date", time},
+       {"X-Amz-Expires", std::to_string(to_ms(request.lifetime) / 1000)},
+       {"X-Amz-SignedHeaders", "host"}});
+  if (!keys.session_token.empty()) request.query.emplace("X-Amz-Security-Token", keys.session_token);
+  const std::string query = query_text(request.query);
+  const std::string canonical =
+      fmt::format("GET\n/\n{}\nhost:{}\n\nhost\n{}", query, request.host, sha256_in_hex(""));
+  return fmt::format("/?{}&X-Amz-Signature={}", query,
+                     signature_of(canonical, time, request.region, request.service, keys.secret));
+}
 
-  const std::string time = signing_timestamp(now_ms), date = time.substr(0, time.find('T'));
+SignedRequest sign(const Request& request, const Bucket& bucket, const SigningKeys& keys, WallMs now_ms) {
+  std::string path = bucket.path;
+  if (path.empty() || !request.key.empty()) path += "/" + uri_encode(request.key, "-._~/");
+  const std::string query = query_text(request.query), time = signing_timestamp(now_ms);
   const std::string payload =
       request.headers.contains("content-md5") ? "UNSIGNED-PAYLOAD" : sha256_in_hex(request.body);
   auto headers = request.headers;
@@ -68,14 +101,10 @@ SignedRequest sign(const Request& request, const Bucket& bucket, const SigningKe
   }
   const std::string canonical =
       fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, path, query, lines, names, payload);
-  const std::string scope = fmt::format("{}/{}/s3/aws4_request", date, bucket.region);
-  Sha256 key = hmac_sha256(as_bytes(fmt::format("AWS4{}", keys.secret)), date);
-  for (const char* part : {bucket.region.c_str(), "s3", "aws4_request"}) key = hmac_sha256(key, part);
-  const Sha256 signature =
-      hmac_sha256(key, fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, sha256_in_hex(canonical)));
   result.headers.push_back(
       {"Authorization", fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
-                                    keys.id, scope, names, in_hex(signature))});
+                                    keys.id, scope_of(time, bucket.region, "s3"), names,
+                                    signature_of(canonical, time, bucket.region, "s3", keys.secret))});
   return result;
 }
 

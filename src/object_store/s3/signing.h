@@ -37,6 +37,14 @@ struct SignedRequest {
 // With a content-md5 header, the signature covers the body through that header, so the body is hashed only once.
 SignedRequest sign(const Request& request, const Bucket& bucket, const SigningKeys& keys, WallMs now_ms);
 
+// For another service of Amazon: the target of a GET of its root that anyone may send for `lifetime`.
+struct Presigning {
+  std::string service, region, host;
+  std::map<std::string, std::string> query;  // not escaped
+  Duration lifetime{};
+};
+std::string presign(Presigning request, const SigningKeys& keys, WallMs now_ms);
+
 class ContentMd5 {
  public:
   ContentMd5();
