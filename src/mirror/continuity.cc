@@ -55,8 +55,10 @@ Status Continuity::on_out_of_range(const LocalLog& local, Offset start) {
 Result<bool> Continuity::on_fetched(const LocalLog& local, const SourceLog& source,
                                     const SourceBatches& batches) {
   source_ = {std::min(std::max(source.start, lowest_fetch_), source.end), source.end, source.stable};
-  if (!batches.overlap.empty() && BatchHeader(batches.overlap.data()).next_offset() > local.end)
-    return other_records(local.end - 1);
+  const BatchHeader overlap(batches.overlap.data());
+  const bool crosses_end = !batches.overlap.empty() && overlap.next_offset() > local.end;
+  needs_proof_ = crosses_end && overlap.base_offset() < fetch_offset(local);
+  if (crosses_end) return local.start < local.end ? Result<bool>(true) : other_records(local.end - 1);
   if (is_confirmed()) return false;
   if (local.start == local.end)
     TRY(take_on_trust(local, Overlap::kEqual));
@@ -68,7 +70,8 @@ Result<bool> Continuity::on_fetched(const LocalLog& local, const SourceLog& sour
 }
 
 Status Continuity::on_compared(const LocalLog& local, Overlap overlap) {
-  if (overlap == Overlap::kDifferent) return other_records(local.end - 1);
+  if (overlap == Overlap::kDifferent || (overlap == Overlap::kUnknown && needs_proof_))
+    return other_records(local.end - 1);
   if (overlap == Overlap::kUnknown) return take_on_trust(local, overlap);
   overlap_ = overlap;
   return {};

@@ -67,6 +67,8 @@ class Continuity {
   SourceLog source_;
   Synced synced_;
   bool was_level_ = false;
+  // The compared batch crosses the local end, and was not built for this fetch. In Kafka, only a divergence causes that.
+  bool needs_proof_ = false;
   std::optional<Seen> goal_;   // an end of the source that is not committed here yet
   std::optional<Seen> ended_;  // a transaction that is open only here
 };

@@ -40,9 +40,12 @@ TEST_F(ContinuityTest, NothingChangesAfterAnInterruptionUntilTheLastBatchIsCompa
   EXPECT_EQ(continuity_.log_start(local_), Offset(5));
 }
 
-TEST_F(ContinuityTest, ABatchAcrossTheLocalEndIsAContradiction) {
+TEST_F(ContinuityTest, ABatchAcrossTheLocalEndNeedsEqualRecords) {
+  confirm();
   batches_.overlap = batch(8, 10);
-  EXPECT_FALSE(continuity_.on_fetched(local_, source_, batches_));
+  ASSERT_TRUE(continuity_.on_fetched(local_, source_, batches_).value());
+  EXPECT_FALSE(continuity_.on_compared(local_, Overlap::kUnknown));
+  EXPECT_TRUE(continuity_.on_compared(local_, Overlap::kEqual));
 }
 
 TEST_F(ContinuityTest, AGapIsRefusedAfterTheRetentionOfTombstonesAndAfterTheClockWentBack) {

@@ -1,6 +1,7 @@
 #include "mirror/copied_configs.h"
 
 #include <algorithm>
+#include <array>
 
 #include "config/keys.h"
 #include "config/value.h"
@@ -13,7 +14,20 @@ constexpr const char* kTimestampDifference =
 constexpr const char* kTimestampBefore = "message.timestamp.before.max.ms";
 constexpr const char* kTimestampAfter = "message.timestamp.after.max.ms";
 
+struct VendorValue {
+  std::string_view key, theirs, ours;
+};
+constexpr std::string_view kNever = "9223372036854775807";
+// Redpanda's ways to say that something is turned off.
+constexpr std::array kVendorValues{VendorValue{"delete.retention.ms", "-1", kNever},
+                                   VendorValue{"segment.ms", "-1", kNever},
+                                   VendorValue{"cleanup.policy", "none", ""}};
+
 }  // namespace
+
+bool is_valid_here(std::string_view key, std::string_view value) {
+  return config::validate(*config::find(config::topic_keys(), key), value).has_value();
+}
 
 std::vector<std::string_view> source_config_keys() {
   return {"cleanup.policy",
@@ -34,7 +48,7 @@ std::vector<std::string_view> source_config_keys() {
           kTimestampDifference};
 }
 
-config::Properties copied_configs(config::Properties of_source) {
+config::Properties copied_configs(config::Properties of_source, const config::Properties& given) {
   if (of_source.erase(std::string(kSourcePauseKey)) > 0) of_source["cleanup.policy"] = "";
   if (const auto both = of_source.extract(kTimestampDifference)) {
     for (const char* key : {kTimestampBefore, kTimestampAfter})
@@ -42,13 +56,18 @@ config::Properties copied_configs(config::Properties of_source) {
         of_source[key] = both.mapped();
   }
   const std::vector<std::string_view> keys = source_config_keys();
-  std::erase_if(of_source, [&](const auto& entry) {
-    if (std::ranges::find(keys, entry.first) == keys.end()) return true;
-    // Kafka 4.0 raised its minimum.
-    return entry.first == "segment.bytes" &&
-           !config::validate(*config::find(config::topic_keys(), entry.first), entry.second);
-  });
-  return of_source;
+  config::Properties copied;
+  for (auto& [key, value] : of_source) {
+    if (std::ranges::find(keys, key) == keys.end()) continue;
+    for (const VendorValue& vendor : kVendorValues)
+      if (key == vendor.key && value == vendor.theirs) value = vendor.ours;
+    const bool is_valid = is_valid_here(key, value);
+    if (!is_valid && given.contains(key))
+      copied[key] = given.at(key);
+    else if (is_valid || key != "segment.bytes")  // Kafka 4.0 raised its minimum
+      copied[key] = value;
+  }
+  return copied;
 }
 
 }  // namespace moldau::mirror

@@ -10,7 +10,8 @@ namespace moldau::mirror {
 inline constexpr std::string_view kSourcePauseKey = "log.cleanup.paused";
 
 std::vector<std::string_view> source_config_keys();  // to ask the source for
-// The local values for the source's effective ones.
-config::Properties copied_configs(config::Properties of_source);
+// The local values for the source's effective ones. `given` has the operator's values, which replace only those that are invalid here.
+config::Properties copied_configs(config::Properties of_source, const config::Properties& given = {});
+bool is_valid_here(std::string_view key, std::string_view value);  // for one of the copied keys
 
 }  // namespace moldau::mirror

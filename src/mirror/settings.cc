@@ -41,8 +41,12 @@ std::string_view Settings::get(std::string_view key, std::string_view otherwise)
   return found == values.end() ? otherwise : found->second;
 }
 
+NameFilter Settings::selected_topics() const {
+  return {get(kTopicsInclude, ".*"), fmt::format("__.*,{}", get(kTopicsExclude))};
+}
+
 NameFilter Settings::topics() const {
-  NameFilter filter(get(kTopicsInclude, ".*"), fmt::format("__.*,{}", get(kTopicsExclude)));
+  NameFilter filter = selected_topics();
   for (const auto& [key, value] : values)
     if (key.starts_with(kStoppedPrefix)) filter.leave_out(key.substr(kStoppedPrefix.size()));
   return filter;

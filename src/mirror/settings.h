@@ -44,7 +44,8 @@ struct Settings {
 
   bool operator==(const Settings&) const = default;
   std::string_view get(std::string_view key, std::string_view otherwise = {}) const;
-  NameFilter topics() const;  // never names that start with two underscores
+  NameFilter selected_topics() const;  // never names that start with two underscores
+  NameFilter topics() const;           // the same without those that have stopped
   NameFilter groups() const { return {get(kGroupsInclude, ".*"), get(kGroupsExclude)}; }
   bool adds_topics() const;
   int64_t bytes_per_second() const;

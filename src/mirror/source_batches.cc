@@ -61,10 +61,44 @@ Result<Buffer> convert_legacy(Bytes messages, Offset local_end) {
   return Buffer::copy_of(as_bytes(out));
 }
 
-std::map<Offset, uint64_t> first_digests(const BatchHeader& batch) {
+// The part of a batch from an offset on. Some services put records into new batches for each fetch.
+Result<Buffer> rest_of_batch(const BatchHeader& batch, Offset from, LeaderEpoch epoch) {
+  const int64_t sequence = (batch.base_sequence() + (from - batch.base_offset())) & INT32_MAX;
+  BatchOptions options{.base_offset = from,
+                       .leader_epoch = epoch,
+                       .timestamp_type = batch.timestamp_type(),
+                       .append_time = batch.max_timestamp(),
+                       .producer_id = batch.producer_id(),
+                       .producer_epoch = batch.producer_epoch(),
+                       .base_sequence = batch.base_sequence() < 0 ? -1 : static_cast<int32_t>(sequence),
+                       .transactional = batch.is_transactional()};
+  const std::string without_records = empty_batch(options, batch.last_offset(), batch.max_timestamp());
+  options.codec = batch.codec();
+  BatchBuilder builder(options);
+  const RecordsOutcome outcome = RecordReader().for_each(batch, [&](const RecordView& record) {
+    if (record.offset < from && builder.empty()) return Visit::kNext;
+    if (record.offset < builder.next_offset() || record.offset > batch.last_offset()) return Visit::kStop;
+    builder.copy(record);
+    return builder.size() > kLargestConverted ? Visit::kStop : Visit::kNext;
+  });
+  if (outcome.stopped || !outcome.ok() || batch.is_control())
+    return damaged_at(batch.base_offset(), "its records cannot be read");
+  if (builder.empty()) return Buffer::copy_of(as_bytes(without_records));
+  builder.end_at(batch.last_offset());
+  return Buffer::copy_of(as_bytes(builder.build()));
+}
+
+Result<SourceBatches> split_at(Offset local_end, Buffer batch, LeaderEpoch epoch) {
+  TRY_ASSIGN(Buffer rest, rest_of_batch(BatchHeader(batch.data()), local_end, epoch));
+  const BatchHeader header(rest.data());
+  const bool lacks_records = header.record_count() <= header.last_offset_delta();
+  return SourceBatches{std::move(batch), std::move(rest), lacks_records};
+}
+
+std::map<Offset, uint64_t> first_digests(const BatchHeader& batch, Offset from) {
   std::map<Offset, uint64_t> digests;
   RecordReader().for_each(batch, [&](const RecordView& record) {
-    digests[record.offset] = digest_of(record);
+    if (record.offset >= from) digests[record.offset] = digest_of(record);
     return digests.size() < kMostComparedRecords ? Visit::kNext : Visit::kStop;
   });
   return digests;
@@ -107,6 +141,7 @@ Result<SourceBatches> read_source_batches(Buffer records, const SourceLog& sourc
     if (exceeds_high_watermark(header, source) || header.last_offset() - first_fresh > INT32_MAX / 2) break;
     if (header.base_offset() < local_end) {
       found.overlap = records.slice(end, batch.size);
+      if (header.next_offset() > local_end) return split_at(local_end, std::move(found.overlap), epoch);
       begin = walk.position();
     } else {
       first_fresh = std::min(first_fresh, header.base_offset());
@@ -129,11 +164,12 @@ Overlap compare_batches(Bytes local, Bytes of_source) {
       equal(local.subspan(kMagicOffset), of_source.subspan(kMagicOffset)))
     return Overlap::kEqual;
   if (ours.record_count() == 0 || theirs.record_count() == 0) return Overlap::kUnknown;
-  if (ours.producer_id() != theirs.producer_id() || ours.base_sequence() != theirs.base_sequence())
-    return Overlap::kDifferent;
-  const auto known = first_digests(ours);
-  Overlap result = Overlap::kUnknown;
-  for (const auto& [offset, digest] : first_digests(theirs)) {
+  if (ours.producer_id() != theirs.producer_id()) return Overlap::kDifferent;
+  const Offset from = std::max(ours.base_offset(), theirs.base_offset());
+  const auto known = first_digests(ours, from);
+  // This holds only if no record is in both.
+  Overlap result = ours.base_sequence() == theirs.base_sequence() ? Overlap::kUnknown : Overlap::kDifferent;
+  for (const auto& [offset, digest] : first_digests(theirs, from)) {
     const auto same = known.find(offset);
     if (same == known.end()) continue;
     if (same->second != digest) return Overlap::kDifferent;

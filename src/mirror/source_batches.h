@@ -13,8 +13,9 @@ struct SourceLog {
 };
 
 struct SourceBatches {
-  Buffer overlap;  // the last batch that begins below the local end
-  Buffer fresh;    // batches of format 2 from the local end on, which fit into one segment
+  Buffer
+      overlap;  // the last batch that begins below the local end. If it goes beyond, `fresh` has only its rest
+  Buffer fresh;  // batches of format 2 from the local end on, which fit into one segment
   bool lacks_records =
       false;  // some offsets of `fresh`, or before it, have no record although the source's log covers them
 };
@@ -25,7 +26,8 @@ Result<SourceBatches> read_source_batches(Buffer records, const SourceLog& sourc
 
 enum class Overlap : uint8_t { kEqual, kDifferent, kUnknown };
 
-// Both are whole batches of format 2. Compaction may have removed records from either. It may decompress them.
+// Both are whole batches of format 2. Compaction may have removed records from either, and the source may have built its batch anew.
+// It may decompress them.
 Overlap compare_batches(Bytes local, Bytes of_source);
 
 }  // namespace moldau::mirror

@@ -142,9 +142,12 @@ void Mirrors::probe(const std::string& name, Described done) {
   const uint64_t id = ++last_probe_;
   probes_[id] = std::make_unique<Probe>(p_, name, std::move(done));
   probes_[id]->source.describe(std::vector<std::string>(), [this, id](const Result<SourceView>& view) {
-    Described reply = std::move(probes_.extract(id).mapped()->done);
-    if (!view) return reply(invalid_config(view.error().message));
-    reply(ports::self_contained(protocol::DescribeMirrorResponse{.probed_cluster_id = view->cluster_id}));
+    const std::unique_ptr<Probe> ended = std::move(probes_.extract(id).mapped());
+    if (!view) return ended->done(invalid_config(view.error().message));
+    protocol::DescribeMirrorResponse response{.probed_cluster_id = view->cluster_id};
+    const std::vector<std::string>& warnings = ended->source.file_warnings();
+    response.mirrors.emplace_back().problems.assign(warnings.begin(), warnings.end());
+    ended->done(ports::self_contained(std::move(response)));
   });
 }
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "base/ascii.h"
 #include "metadata/topic_names.h"
 #include "ports/groups.h"
@@ -9,10 +11,11 @@
 namespace moldau::mirror {
 namespace {
 
-constexpr int kGroupsAtOnce = 16;  // for each broker of the source
+constexpr int kGroupsAtOnce = 128;  // for each broker of the source
 constexpr Duration kEndsTimeout = std::chrono::seconds(2);
 
 // The broker that lists a group is its coordinator. FindCoordinator is never sent, because it can create a topic.
+// Event Hubs lists only groups with members. So each broker of the source is also asked for the groups that only this cluster lists.
 class OffsetRound final : public PollRound {
   // after_all_ runs when every callback that was wrapped here has run.
   auto counted(auto callback) {
@@ -35,6 +38,7 @@ class OffsetRound final : public PollRound {
     done_ = std::move(done);
     ends_ = std::make_shared<std::map<TopicPartition, Offset>>();
     after_all_ = [this] { list_groups(); };
+    list_local_groups();
     broker_.image().brokers().for_each([&](BrokerId id, const BrokerRegistration& other) {
       if (id == broker_.self || other.fenced) return;
       ports::ask(locals_.try_emplace(id, broker_.links, id).first->second,
@@ -65,8 +69,35 @@ class OffsetRound final : public PollRound {
     }
   }
 
-  void list_groups() {
+  void list_local_groups() {
+    unlisted_.clear();
+    broker_.groups.submit({.lane = &broker_.lane()},
+                          ports::self_contained(protocol::ListGroupsRequest{.states_filter = {"Empty"}}),
+                          counted([this](const Result<ports::Kept<protocol::ListGroupsResponse>>& reply) {
+                            if (!reply) return;
+                            const NameFilter filter = context_.settings.groups();
+                            for (const auto& group : reply->message.groups)
+                              if (is_copied(group, filter)) unlisted_.emplace(group.group_id);
+                          }));
+  }
+
+  static bool is_copied(const protocol::ListGroupsResponse::ListedGroup& group, const NameFilter& filter) {
+    return !equal_ignoring_case(group.group_type, "share") && filter.matches(group.group_id);
+  }
+
+  void fetch_unlisted_groups() {
     after_all_ = [this] { done_(std::exchange(findings_, {})); };
+    auto all_asked = counted([] {});
+    for (auto& [id, coordinator] : coordinators_) {
+      if (coordinator.has_failed) continue;
+      coordinator.groups.assign(unlisted_.begin(), unlisted_.end());
+      for (int i = 0; i < kGroupsAtOnce; ++i) fetch_next(coordinator);
+    }
+    all_asked();
+  }
+
+  void list_groups() {
+    after_all_ = [this] { fetch_unlisted_groups(); };
     std::erase_if(coordinators_, [&](const auto& entry) {
       return entry.second.has_failed || !view_.brokers.contains(entry.first);
     });
@@ -101,7 +132,8 @@ class OffsetRound final : public PollRound {
     const NameFilter filter = context_.settings.groups();
     const TopicImage* offsets = broker_.image().topic(kConsumerOffsetsTopic);
     for (const auto& group : response.groups) {
-      if (equal_ignoring_case(group.group_type, "share") || !filter.matches(group.group_id)) continue;
+      unlisted_.erase(std::string(group.group_id));
+      if (!is_copied(group, filter)) continue;
       if (!offsets) return broker_.create_offsets_topic(counted([] {}));
       if (offsets->partition(broker_.groups.partition_for(broker_.lane(), *offsets, group.group_id))
               ->leader == broker_.self)
@@ -123,6 +155,7 @@ class OffsetRound final : public PollRound {
   }
 
   void store(const std::string& group, const protocol::OffsetFetchResponse& response) {
+    if (response.error_code != 0 && unlisted_.contains(group)) return;  // such as NOT_COORDINATOR
     if (response.error_code != 0)
       return findings_.add_problem(
           fmt::format("group {}: {}", group,
@@ -160,6 +193,7 @@ class OffsetRound final : public PollRound {
   SourceView view_;
   std::map<BrokerId, net::BrokerLink> locals_;
   std::map<BrokerId, Coordinator> coordinators_;
+  std::set<std::string> unlisted_;                          // by the source, so far in this round
   std::shared_ptr<std::map<TopicPartition, Offset>> ends_;  // of the partitions that the source continues
   int64_t unanswered_ = 0;
   io::Task after_all_;

@@ -69,6 +69,7 @@ bool PartitionCopy::holds(const Status& verdict) {
 void PartitionCopy::interrupt(std::string problem) {
   continuity_.interrupt();
   ++interruptions_;
+  listed_end_ = Offset(0);
   missing_since_.reset();
   progress_.problem = std::move(problem);
 }
@@ -87,7 +88,7 @@ std::optional<SourceLeader> PartitionCopy::locate(const SourceView& view, std::s
     const Instant since = missing_since_.value_or(clock().now());
     interrupt("the source does not know the partition");
     missing_since_ = since;
-    if (clock().now() - since >= kMissingPatience) fail_with("the source's topic was deleted");
+    if (clock().now() - since >= kMissingPatience) fail_with(std::string(kSourceDeleted));
   } else if (topic.partitions[index].broker == kNoBroker) {
     interrupt("the source's partition has no leader");
   } else if (!mark_->is_source_epoch(topic.partitions[index].epoch)) {
@@ -195,6 +196,7 @@ void PartitionCopy::on_contact(Instant at) {
 void PartitionCopy::measure(const LocalLog& local) {
   progress_.high_watermark = local.committed;
   progress_.lag = continuity_.lag(local);
+  if (progress_.lag) *progress_.lag += std::max<int64_t>(listed_end_ - continuity_.source().end, 0);
   const Instant now = clock().now();
   if (!progress_.lag || (earlier_lag_ && now - earlier_lag_->first < kGainWindow)) return;
   if (earlier_lag_) {
@@ -227,6 +229,8 @@ Progress PartitionCopy::tick() {
       ms_between(synced.at_ms, lane_.host()->stamp_ms()) > std::max(limit / 2, kShortestSyncedStepMs))
     progress.problem =
         "behind for more than half of delete.retention.ms; after all of it, the partition may fail";
+  if (progress.problem.empty() && progress.is_throttled(clock().now()))
+    progress.problem = "a quota of the source slows the copy down";
   return progress;
 }
 

@@ -29,7 +29,10 @@ class PartitionCopy {
   bool on_fetched(Offset asked, const SourceLog& source, Buffer records);
   void on_damaged(const std::string& cause);
   void on_contact(Instant at);
-  // Follows the source's log start offset, or seals the log.
+  // The source's quota holds the next fetch back. Meanwhile only ListOffsets shows the source's end.
+  void on_throttled(Instant until) { progress_.throttled_until = until; }
+  void on_listed_end(Offset end) { listed_end_ = end; }
+  // Follows the source's log start offset, or finds the stop offset.
   Progress tick();
 
  private:
@@ -48,7 +51,7 @@ class PartitionCopy {
   Progress progress_;
   std::weak_ptr<char> pending_;  // the callback of a comparison or append holds it
   int64_t interruptions_ = 0;
-  Offset confirmed_end_{0};
+  Offset confirmed_end_{0}, listed_end_{0};
   int damaged_fetches_ = 0;
   bool has_failed_append_ = false;
   std::optional<Instant> missing_since_;

@@ -1,9 +1,11 @@
 #include "mirror_driver/source_fetcher.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/backoff.h"
 #include "config/value.h"
+#include "mirror/copied_configs.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/list_offsets.h"
 
@@ -20,12 +22,15 @@ constexpr int kWaitsOfLongAbsence = 10;
 constexpr int16_t kFirstFetchWithIds = 13;
 constexpr int32_t kFetchBytes = 4 << 20, kPartitionBytes = 1 << 20, kLongestThrottleMs = 30'000;
 
-constexpr std::string_view kPolicyKey = "cleanup.policy", kDeleteRetentionKey = "delete.retention.ms";
+constexpr Duration kListEndsEvery = std::chrono::seconds(1);  // under the source's quota
+
+constexpr const char *kPolicyKey = "cleanup.policy", *kDeleteRetentionKey = "delete.retention.ms";
 
 std::optional<int64_t> delete_retention_of(
     const protocol::DescribeConfigsResponse::DescribeConfigsResult& result) {
-  std::map<std::string_view, std::string_view> values;
-  for (const auto& entry : result.configs) values[entry.name] = entry.value.value_or("");
+  config::Properties values;
+  for (const auto& entry : result.configs) values[std::string(entry.name)] = entry.value.value_or("");
+  values = copied_configs(std::move(values));
   if (!values.contains(kPolicyKey)) return std::nullopt;
   if (!values[kPolicyKey].contains("compact")) return Synced::kNotCompacted;
   return config::parse_integer(values[kDeleteRetentionKey]).transform([](int64_t ms) {
@@ -91,6 +96,7 @@ void SourceFetcher::step() {
   for (const auto& [id, until] : parked_) next = std::min(next, until);
   if (must_identify_ || now() - asked_at_ > kLongestAbsence) return identify();
   if (!out_of_range_.empty()) return find_starts();
+  if (was_throttled_ && now() - listed_at_ >= kListEndsEvery) return find_ends();
   if (parked_.size() < entries_.size()) return fetch(std::max(next - now(), Duration()));
   timer_ = lane_.at(next, [this] { step(); });
 }
@@ -117,15 +123,18 @@ void SourceFetcher::identify() {
 void SourceFetcher::find_compaction(SourceView view) {
   protocol::DescribeConfigsRequest request;
   for (const auto& [id, topic] : topics_)
-    request.resources.push_back(
-        {static_cast<int8_t>(ConfigType::kTopic), topic.name, std::vector{kPolicyKey, kDeleteRetentionKey}});
+    request.resources.push_back({static_cast<int8_t>(ConfigType::kTopic), topic.name,
+                                 std::vector<std::string_view>{kPolicyKey, kDeleteRetentionKey}});
   in_flight_ = true;
   link_->ask(std::move(request), {1, 4}, [this, view = std::move(view)](const auto& reply) {
-    if (!is_usable(error_of(reply))) return;
+    const bool has_no_such_request = !reply && reply.error().code == ErrorCode::kUnsupportedVersion;
+    if (!is_usable(has_no_such_request ? nullptr : error_of(reply))) return;
     std::map<Uuid, int64_t> limits;
-    for (const auto& result : reply->message.results)
-      if (const auto limit = delete_retention_of(result))
-        limits[local_id_in(by_name_, result.resource_name)] = *limit;
+    if (reply) {
+      for (const auto& result : reply->message.results)
+        if (const auto limit = delete_retention_of(result))
+          limits[local_id_in(by_name_, result.resource_name)] = *limit;
+    }
     on_view(view, limits);
     step();
   });
@@ -174,29 +183,48 @@ void SourceFetcher::park(const TopicPartition& id, Entry& entry) {
   parked_[id] = now() + kParking.delay(entry.waits++, now());
 }
 
-void SourceFetcher::find_starts() {
+void SourceFetcher::list_offsets(const std::vector<TopicPartition>& ids, int64_t timestamp, OnOffsets done) {
   protocol::ListOffsetsRequest request{.replica_id = -1};
-  for (const auto& [id, asked] : out_of_range_) {
+  for (const TopicPartition& id : ids) {
     const std::string& name = topics_.at(id.topic_id).name;
     if (request.topics.empty() || request.topics.back().name != name)
       request.topics.push_back({.name = name});
     request.topics.back().partitions.push_back(
-        {id.partition.value, entries_.at(id).epoch.value_or(kNoLeaderEpoch).value, ports::kEarliest});
+        {id.partition.value, entries_.at(id).epoch.value_or(kNoLeaderEpoch).value, timestamp});
   }
   in_flight_ = true;
-  link_->ask(std::move(request), {1, 7}, [this](const auto& reply) {
+  link_->ask(std::move(request), {1, 7}, [this, done = std::move(done)](const auto& reply) {
     if (!is_usable(error_of(reply))) return;
+    std::map<TopicPartition, Offset> offsets;
     for (const auto& topic : reply->message.topics) {
       for (const auto& found : topic.partitions) {
-        if (found.error_code != 0 || found.offset < 0) continue;
         const TopicPartition id{local_id_in(by_name_, topic.name), PartitionId(found.partition_index)};
-        if (const auto asked = out_of_range_.extract(id))
-          entries_.at(id).copy->on_out_of_range(asked.mapped(), Offset(found.offset));
+        if (found.error_code == 0 && found.offset >= 0 && has(id)) offsets[id] = Offset(found.offset);
       }
     }
+    done(offsets);
+    step();
+  });
+}
+
+void SourceFetcher::find_starts() {
+  const auto ids = std::views::keys(out_of_range_);
+  list_offsets({ids.begin(), ids.end()}, ports::kEarliest, [this](const auto& starts) {
+    for (const auto& [id, start] : starts)
+      if (const auto asked = out_of_range_.extract(id))
+        entries_.at(id).copy->on_out_of_range(asked.mapped(), start);
     while (!out_of_range_.empty())
       release(out_of_range_.begin()->first, "the source has not told its log start offset");
-    step();
+  });
+}
+
+// A response that the source's quota has throttled is empty, so it does not show the lag.
+void SourceFetcher::find_ends() {
+  was_throttled_ = false;
+  listed_at_ = now();
+  const auto ids = std::views::keys(entries_);
+  list_offsets({ids.begin(), ids.end()}, ports::kLatest, [this](const auto& ends) {
+    for (const auto& [id, end] : ends) entries_.at(id).copy->on_listed_end(end);
   });
 }
 
@@ -235,6 +263,10 @@ void SourceFetcher::on_fetched(const ports::Replied<protocol::FetchResponse>& re
   const protocol::FetchResponse& response = reply.message;
   rules_.quota->record(static_cast<int64_t>(reply.frame.size()), now());
   throttled_until_ = now() + from_ms(std::clamp(response.throttle_time_ms, 0, kLongestThrottleMs));
+  if (response.throttle_time_ms > 0) {
+    was_throttled_ = true;
+    for (auto& [id, entry] : entries_) entry.copy->on_throttled(throttled_until_);
+  }
   std::vector<TopicPartition> answered;
   for (const auto& topic : response.responses) {
     const Uuid id = reply.version >= kFirstFetchWithIds ? local_id_in(by_source_id_, topic.topic_id)

@@ -51,7 +51,10 @@ class SourceFetcher {
   void identify();
   void find_compaction(SourceView view);
   void on_view(const SourceView& view, const std::map<Uuid, int64_t>& delete_retention_ms);
+  using OnOffsets = std::function<void(const std::map<TopicPartition, Offset>&)>;
+  void list_offsets(const std::vector<TopicPartition>& ids, int64_t timestamp, OnOffsets done);
   void find_starts();
+  void find_ends();
   void offer(const TopicPartition& id, Entry& entry);
   void park(const TopicPartition& id, Entry& entry);
   void fetch(Duration max_wait);
@@ -70,8 +73,8 @@ class SourceFetcher {
   std::map<std::string, Uuid, std::less<>> by_name_;
   std::map<Uuid, Uuid> by_source_id_;
   ReplicaFetchSession session_;
-  bool in_flight_ = false, must_identify_ = false;
-  Instant asked_at_, answered_for_, throttled_until_;
+  bool in_flight_ = false, must_identify_ = false, was_throttled_ = false;
+  Instant asked_at_, answered_for_, throttled_until_, listed_at_;
   io::Timer timer_;
 };
 

@@ -145,9 +145,17 @@ class TopicRound final : public PollRound {
       request.resources.push_back({static_cast<int8_t>(ConfigType::kTopic), name, source_config_keys()});
     link_->ask(std::move(request), {1, 4}, [this, connections = link_->connections()](const auto& reply) {
       if (reply && link_->connections() == connections) return report(reply->message);
+      if (!reply && reply.error().code == ErrorCode::kUnsupportedVersion) return report(without_configs());
       if (!reply) findings_.add_problem(reply.error().message);
       done_(std::exchange(findings_, {}));
     });
+  }
+
+  // For a source that has no DescribeConfigs, such as Event Hubs.
+  protocol::DescribeConfigsResponse without_configs() const {
+    protocol::DescribeConfigsResponse response;
+    for (const auto& [name, topic] : asked_) response.results.emplace_back().resource_name = name;
+    return response;
   }
 
   bool is_current(std::string_view name, const SourceTopic& source, const config::Properties& configs) const {
@@ -168,7 +176,8 @@ class TopicRound final : public PollRound {
     config::Properties configs;
     for (const auto& entry : result.configs)
       if (entry.value) configs[std::string(entry.name)] = *entry.value;
-    configs = admit_configs(std::string(result.resource_name), copied_configs(std::move(configs)));
+    configs = admit_configs(std::string(result.resource_name),
+                            copied_configs(std::move(configs), context_.settings.topic_configs()));
     if (is_current(result.resource_name, source, configs)) return;
     auto& topic = report.message.topics.emplace_back();
     topic = {result.resource_name,
@@ -184,9 +193,11 @@ class TopicRound final : public PollRound {
   void report(const protocol::DescribeConfigsResponse& response) {
     ports::Kept<protocol::ReportMirrorRequest> report{
         {.name = context_.name, .source_cluster_id = view_.cluster_id}, {}, {}};
+    std::set<std::string_view> seen;
     for (const auto& result : response.results)
-      if (const auto asked = asked_.extract(std::string(result.resource_name)))
-        add_topic(result, asked.mapped(), report);
+      if (const auto asked = asked_.find(result.resource_name);
+          asked != asked_.end() && seen.insert(asked->first).second)
+        add_topic(result, asked->second, report);
     if (report.message.topics.empty()) return next_topics();
     broker_.controller.submit({.lane = &broker_.lane()}, ports::self_contained(report.message),
                               lifetime_.guard([this](const auto& reply) {

@@ -28,10 +28,17 @@ constexpr int32_t kMostPartitions = 100'000;
 constexpr size_t kRecordsAtOnce = kMaxRecordsPerPlan / 4;
 constexpr size_t kLongestFailure = 500;
 
-TopicConfigs reported_configs(const Report::SourceTopic& topic) {
+Result<TopicConfigs> reported_configs(const Report::SourceTopic& topic) {
   TopicConfigs configs;
   for (const auto& [key, value] : topic.configs) configs[std::string(key)] = value;
-  return copied_configs(std::move(configs));
+  configs = copied_configs(std::move(configs));
+  for (const auto& [key, value] : configs)
+    if (!is_valid_here(key, value))
+      return invalid_config(
+          fmt::format("The source has {0}={1}, which is not valid here. Replace it with `moldau mirror start "
+                      "--config {0}=VALUE`.",
+                      key, value));
+  return configs;
 }
 
 class TopicFollowing {
@@ -42,7 +49,7 @@ class TopicFollowing {
 
   Status create(const Report::SourceTopic& source, TopicMark mark) {
     if (source.leader_epoch > INT32_MAX / 2) return invalid_request("Its leader epoch is too high.");
-    TopicConfigs configs = reported_configs(source);
+    TRY_ASSIGN(TopicConfigs configs, reported_configs(source));
     configs.merge(settings_.topic_configs());
     if (!configs.contains("cleanup.policy") || !configs.contains("retention.ms"))
       return invalid_config(
@@ -69,7 +76,7 @@ class TopicFollowing {
 
   Status update(const Report::SourceTopic& source, const TopicMark& mark) {
     TRY(add_partitions(*view_.image.topic(source.name), source.partition_count, mark.base_epoch));
-    const TopicConfigs copied = reported_configs(source);
+    TRY_ASSIGN(const TopicConfigs copied, reported_configs(source));
     TopicConfigs all = copied;
     mark.configs.for_each([&](const std::string& key, const std::string& value) {
       if (!key.starts_with(kMirrorKey)) all.try_emplace(key, value);

@@ -5,13 +5,38 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ascii.h"
 #include "client/endpoints.h"
 #include "config/suggestion.h"
+#include "config/value.h"
 
 namespace moldau::mirror {
 namespace {
 
 constexpr size_t kMostLearnt = 5;
+
+std::vector<std::string> keys_without_effect(const config::Properties& file, const std::string& name) {
+  constexpr size_t kMostWarnings = 20, kLongestKey = 100;
+  const auto given = file.find("security.protocol");
+  const std::string protocol = given == file.end() ? "" : lower_case(config::trim(given->second));
+  std::vector<std::string> warnings;
+  for (const auto& [key, value] : file) {
+    const bool is_for_tls = key.starts_with("ssl."), is_for_sasl = key.starts_with("sasl.");
+    if (key == "bootstrap.servers" || key == "client.id" || key == "security.protocol" ||
+        (is_for_tls && protocol.ends_with("ssl")) || (is_for_sasl && protocol.starts_with("sasl")) ||
+        warnings.size() == kMostWarnings)
+      continue;
+    // A line without a value may be the rest of a password.
+    const std::string what =
+        value.empty() || key.size() > kLongestKey ? "a line without a value" : "the key " + key;
+    warnings.push_back(fmt::format("{}.properties: {} has no effect. {}", name, what,
+                                   is_for_tls || is_for_sasl
+                                       ? "Check security.protocol"
+                                       : "The file has only the source's address and login; options such as "
+                                         "--topics choose what is copied"));
+  }
+  return warnings;
+}
 
 Result<std::shared_ptr<const SourceAccess>> parse_access(const SourceFiles& files, const std::string& name,
                                                          std::string_view text) {
@@ -27,7 +52,8 @@ Result<std::shared_ptr<const SourceAccess>> parse_access(const SourceFiles& file
   const std::string& client_id =
       file.properties.try_emplace("client.id", "moldau-mirror-" + name).first->second;
   return std::make_shared<const SourceAccess>(SourceAccess{files.runtime, files.software_version, client_id,
-                                                           std::move(bootstrap), std::move(security)});
+                                                           std::move(bootstrap), std::move(security),
+                                                           keys_without_effect(file.properties, name)});
 }
 
 Result<std::shared_ptr<const SourceAccess>> read_access(const SourceFiles& files, const std::string& name) {

@@ -20,8 +20,9 @@ class SourceClient {
   void describe(SourceLink::TopicNames topics, SourceLink::OnView done);
   // Makes the next describe() read the file again, and begin with another address: a broker may be cut off from its cluster.
   void reconnect() { is_outdated_ = true; }
-  // These two need a describe() that has succeeded, and none that has begun since.
+  // These three need a describe() that has succeeded, and none that has begun since.
   SourceLink& any_broker() { return *link_; }
+  const std::vector<std::string>& file_warnings() const { return access_->warnings; }
   std::unique_ptr<SourceLink> open(const SourceView::Address& broker) const;
 
  private:

@@ -17,6 +17,7 @@ struct SourceAccess {  // what the source's file says
   std::string software_version, client_id;
   std::vector<io::Endpoint> bootstrap;
   client::ClientSecurity security;
+  std::vector<std::string> warnings;
 };
 
 class SourceLink {
