@@ -3,22 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
-#include "base/ascii.h"
+#include "cli/mirror/group_facts.h"
 #include "client/admin/configs.h"
-#include "client/share_offsets.h"
 #include "client/topics.h"
 #include "config/resolution.h"
 #include "metadata/topic_names.h"
 #include "mirror/copied_configs.h"
 #include "mirror/source_view.h"
-#include "protocol/messages/list_groups.h"
-#include "protocol/messages/offset_fetch.h"
 
 namespace moldau::cli {
 namespace {
-
-constexpr int64_t kUnstableOffset = -1;
 
 Status read_range_ends(Cluster& cluster, ClusterFacts& facts, int64_t OffsetRange::*which) {
   std::vector<OffsetQuery> queries;
@@ -38,9 +34,10 @@ Status read_range_ends(Cluster& cluster, ClusterFacts& facts, int64_t OffsetRang
 }
 
 Status read_copied_configs(Cluster& cluster, const std::vector<client::ConfigResource>& topics,
-                           ClusterFacts& facts) {
-  if (topics.empty()) return {};
-  TRY_ASSIGN(const auto described, describe_configs(cluster, topics, {mirror::source_config_keys()}));
+                           const config::Properties& given, ClusterFacts& facts) {
+  auto reply = describe_configs(cluster, topics, {mirror::source_config_keys()});
+  if (!reply && reply.error().code == ErrorCode::kUnsupportedVersion) return {};
+  TRY_ASSIGN(const auto described, std::move(reply));
   for (size_t i = 0; i < topics.size(); ++i) {
     const std::optional<Error>& error = described[i].error;
     if (error && error->code == ErrorCode::kTopicAuthorizationFailed) continue;
@@ -49,53 +46,8 @@ Status read_copied_configs(Cluster& cluster, const std::vector<client::ConfigRes
     for (const ConfigEntry& entry : described[i].entries)
       if (entry.value) values[entry.name] = *entry.value;
     if (values.erase(std::string(mirror::kSourcePauseKey)) > 0) facts.cleanup_paused.insert(topics[i].name);
-    facts.configs[topics[i].name] = mirror::copied_configs(std::move(values));
+    facts.configs[topics[i].name] = mirror::copied_configs(std::move(values), given);
   }
-  return {};
-}
-
-Status read_group_offsets(Cluster& cluster, BrokerId broker, const std::string& name, ClusterFacts& facts) {
-  TRY_ASSIGN(const auto reply,
-             cluster.ask_broker(broker,
-                                protocol::OffsetFetchRequest{
-                                    .group_id = name, .topics = std::nullopt, .require_stable = true},
-                                std::nullopt, {2, 7}));
-  if (reply->error_code != 0) return std::unexpected(answer_error("group " + name, reply->error_code));
-  for (const auto& topic : reply->topics) {
-    for (const auto& p : topic.partitions) {
-      const TopicPartitionName partition{std::string(topic.name), p.partition_index};
-      if (!facts.ranges.contains(partition)) continue;
-      if (p.error_code != 0 || p.committed_offset >= 0)
-        facts.groups[name][partition] = p.error_code == 0 ? p.committed_offset : kUnstableOffset;
-    }
-  }
-  return {};
-}
-
-// It asks the broker that lists a group, because FindCoordinator can create a topic.
-Status read_groups_of(Cluster& cluster, BrokerId broker, const mirror::NameFilter& filter,
-                      ClusterFacts& facts) {
-  TRY_ASSIGN(const auto listed, cluster.ask_broker(broker, protocol::ListGroupsRequest()));
-  if (listed->error_code != 0)
-    return std::unexpected(
-        answer_error(fmt::format("the groups of broker {}", broker.value), listed->error_code));
-  for (const auto& group : listed->groups) {
-    if (!filter.matches(group.group_id)) continue;
-    const std::string name(group.group_id);
-    if (group.group_state != "Empty" && !group.protocol_type.empty()) facts.occupied_groups[name] = broker;
-    if (equal_ignoring_case(group.group_type, "share")) {
-      facts.share_groups[name] = broker;
-      continue;
-    }
-    TRY(read_group_offsets(cluster, broker, name, facts));
-  }
-  return {};
-}
-
-Status read_all_groups(Cluster& cluster, const mirror::NameFilter& filter, ClusterFacts& facts) {
-  TRY_ASSIGN(const auto metadata, cluster.metadata({}));
-  for (const auto& broker : metadata->brokers)
-    TRY(read_groups_of(cluster, BrokerId(broker.node_id), filter, facts));
   return {};
 }
 
@@ -127,38 +79,10 @@ std::optional<MirrorDifference> compare_topic_facts(const std::string& name,
   return std::nullopt;
 }
 
-std::optional<MirrorDifference> compare_group_facts(const std::string& group, const MirrorStatus& status,
-                                                    const ClusterFacts& source, const ClusterFacts& local) {
-  const auto ours = local.groups.find(group);
-  const bool is_local = status.local_groups.contains(group);
-  for (const auto& [name, offset] : source.groups.at(group)) {
-    if (offset == kUnstableOffset)
-      return MirrorDifference{"group " + group, "a transaction is committing its offsets in the source",
-                              true};
-    const int64_t wanted = std::min(offset, source.ranges.at(name).end);
-    std::string here = "missing";
-    if (ours != local.groups.end() && ours->second.contains(name)) {
-      const int64_t own = ours->second.at(name);
-      const bool may_run_here = is_local || has_stopped(status.topics.at(name.topic));
-      if (own == wanted || (may_run_here && (own > wanted || own == kUnstableOffset))) continue;
-      here = std::to_string(own);
-    }
-    return MirrorDifference{
-        "group " + group,
-        fmt::format(
-            "its offset in {}-{} is {} in the source, and {} here{}", name.topic, name.partition, offset,
-            here,
-            is_local
-                ? ". It has members or commits here: stop them and delete those offsets, or exclude the group"
-                : ""),
-        true};
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
-Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& status) {
+Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& status,
+                                        std::set<std::string> expected_groups) {
   ClusterFacts facts;
   TRY_ASSIGN(const auto topics, all_topics(cluster));
   std::vector<client::ConfigResource> mirrored;
@@ -174,71 +98,37 @@ Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& st
       facts.leaders[{topic.name, partition.index}] = partition.leader;
     }
   }
-  TRY(read_copied_configs(cluster, mirrored, facts));
-  TRY(read_all_groups(cluster, status.settings.groups(), facts));
+  TRY(read_copied_configs(cluster, mirrored, status.settings.topic_configs(), facts));
+  TRY(read_all_groups(cluster, status.settings.groups(), std::move(expected_groups), facts));
   for (const auto which : {&OffsetRange::start, &OffsetRange::stable, &OffsetRange::end})
     TRY(read_range_ends(cluster, facts, which));
   return facts;
 }
 
-Result<ClusterFacts> read_group_facts(Cluster& cluster, const MirrorStatus& status) {
-  ClusterFacts facts;
-  status.for_each_partition([&](const auto& topic, const auto& partition) {
-    facts.ranges[{std::string(topic.name), partition.partition_index}];
-  });
-  TRY(read_all_groups(cluster, status.settings.groups(), facts));
-  return facts;
+Result<ClusterFacts> read_source_facts(Cluster& source, Cluster& local, const MirrorStatus& status) {
+  TRY_ASSIGN(const ClusterFacts ours, read_group_facts(local, status));
+  const auto copied = std::views::keys(ours.groups);
+  return read_cluster_facts(source, status, {copied.begin(), copied.end()});
 }
 
-Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& status,
-                                         const ClusterFacts& facts) {
-  for (const auto& [name, coordinator] : facts.occupied_groups) {
-    const auto describe = [&, at = coordinator](const auto& request) -> Result<GroupInfo> {
-      TRY_ASSIGN(const auto reply, cluster.ask_broker(at, request));
-      return reply->groups.empty() ? fail(ErrorCode::kGroupIdNotFound) : read_group(reply->groups.front());
-    };
-    TRY_ASSIGN(const GroupInfo group, describe_any_kind(name, describe));
-    std::set<std::string> assigned;
-    for (const GroupMember& member : group.members)
-      for (const auto& [topic, partitions] : member.assignment) assigned.insert(topic);
-    const bool may_be_rebalancing = assigned.empty() && !group.members.empty() && facts.groups.contains(name);
-    if (may_be_rebalancing ||
-        std::ranges::any_of(assigned, [&](const auto& topic) { return status.topics.contains(topic); }))
-      return name;
+Result<std::vector<std::string>> set_kept_aside(Cluster& source, MirrorStatus& status) {
+  std::vector<std::string> kept;
+  if (std::ranges::none_of(std::views::values(status.topics), has_stopped)) return kept;
+  TRY_ASSIGN(const auto theirs, all_topics(source));
+  const mirror::NameFilter selected = status.settings.selected_topics();
+  for (const auto& [name, topic] : status.topics) {
+    const auto found = std::ranges::lower_bound(theirs, name, {}, &TopicInfo::name);
+    const bool is_gone = found == theirs.end() || found->name != name ||
+                         mirror::is_other_topic(found->id, topic.source_topic_id);
+    const bool has_failed =
+        std::ranges::any_of(topic.partitions, [](const auto& p) { return !p.failure.empty(); });
+    if (has_stopped(topic) && (is_gone || has_failed || !selected.matches(name))) kept.push_back(name);
   }
-  return "";
-}
-
-std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts) {
-  for (const auto& [group, coordinator] : facts.share_groups) {
-    const auto reply = cluster.ask_broker(coordinator, client::share_offsets_request(group));
-    const auto offsets = reply ? client::read_share_offsets(reply->message) : std::unexpected(reply.error());
-    if (!offsets) return fmt::format("the lag of share group {} ({})", group, offsets.error().message);
-    for (const auto& [name, lag] : offsets->share_lags) {
-      const auto range = facts.ranges.find(name);
-      if (range == facts.ranges.end() || range->second.start == range->second.end) continue;
-      if (offsets->errors.contains(name))
-        return fmt::format("the lag of share group {} ({})", group, offsets->errors.at(name).message);
-      const auto start = offsets->committed.find(name);
-      // Version 0 of the response has no lag.
-      if (start != offsets->committed.end() && lag.value_or(range->second.end - start->second) > 0)
-        return fmt::format("share group {} to finish {}-{} from offset {} in the source", group, name.topic,
-                           name.partition, start->second);
-    }
+  for (const std::string& name : kept) {
+    status.topics.erase(name);
+    status.stopped_topics.insert(name);
   }
-  return {};
-}
-
-std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local) {
-  std::vector<std::string> names;
-  for (const auto& [group, offsets] : local.groups) {
-    const auto theirs = source.groups.find(group);
-    if (theirs == source.groups.end() || !std::ranges::all_of(offsets, [&](const auto& entry) {
-          return theirs->second.contains(entry.first);
-        }))
-      names.push_back(group);
-  }
-  return names;
+  return kept;
 }
 
 std::vector<MirrorDifference> compare_facts(const MirrorStatus& status, bool whole,

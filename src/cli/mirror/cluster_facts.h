@@ -22,15 +22,14 @@ struct ClusterFacts {
   std::map<std::string, BrokerId> share_groups;
 };
 
-Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& status);
-Result<ClusterFacts> read_group_facts(Cluster& cluster, const MirrorStatus& status);  // needs no leaders
-// A group whose members consume some of the topics; empty if there is none.
-Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& status,
-                                         const ClusterFacts& facts);
-// Describes the first share group that has unfinished records in the topics; empty if there is none.
-std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts);
-// Those with offsets that the source lacks: trials, or copies that the source has deleted since.
-std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local);
+// It asks for the offsets of `expected_groups` even if no broker lists them. Event Hubs lists only groups that have members.
+Result<ClusterFacts> read_cluster_facts(Cluster& cluster, const MirrorStatus& status,
+                                        std::set<std::string> expected_groups = {});
+// Expects the groups that have offsets in the copy.
+Result<ClusterFacts> read_source_facts(Cluster& source, Cluster& local, const MirrorStatus& status);
+// Takes out, and returns, the topics that the operator has kept with a stop although they have failed, are gone from the source, or are
+// excluded by now. They are no longer expected to equal the source's.
+Result<std::vector<std::string>> set_kept_aside(Cluster& source, MirrorStatus& status);
 
 struct MirrorDifference {
   std::string subject, text;

@@ -3,9 +3,12 @@
 #include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
 
+#include <deque>
+
 #include "client/reader.h"
 #include "mirror/record_digest.h"
 #include "mirror/source_batches.h"
+#include "record/record_reader.h"
 
 namespace moldau::cli {
 namespace {
@@ -75,6 +78,57 @@ class BatchStream {
   Buffer rest_;
 };
 
+// Reads a log's records in the compared range, one batch at a time.
+class RecordDigests {
+ public:
+  RecordDigests(Cluster& cluster, BrokerId leader, const ComparedLogs& logs)
+      : batches_(cluster, leader, logs), logs_(logs), next_(logs.from) {}
+
+  // Takes the next batch if all earlier records were compared. Returns it, or an empty one.
+  Result<Bytes> peek_batch() {
+    if (!records_.empty()) return Bytes();
+    if (batch_.empty()) {
+      TRY_ASSIGN(batch_, batches_.next());
+    }
+    return Bytes(batch_);
+  }
+  void skip_batch() { next_ = BatchHeader(std::exchange(batch_, {}).data()).next_offset().value; }
+
+  // Its offset and digest. After the last one, the offset is the end of the range.
+  Result<std::pair<int64_t, uint64_t>> next() {
+    while (records_.empty()) {
+      TRY_ASSIGN(const Bytes batch, peek_batch());
+      if (batch.empty()) return std::pair(logs_.to, uint64_t{0});
+      TRY(decode(BatchHeader(batch.data())));
+      skip_batch();
+    }
+    const auto record = records_.front();
+    records_.pop_front();
+    return record;
+  }
+
+ private:
+  Status decode(const BatchHeader& batch) {
+    const int64_t transaction = batch.is_transactional() ? batch.producer_id().value : -1;
+    const RecordsOutcome outcome = reader_.for_each(batch, [&](const RecordView& record) {
+      if (record.offset.value >= next_ && record.offset.value < logs_.to)
+        records_.emplace_back(record.offset.value,
+                              absl::HashOf(mirror::digest_of(record), batch.is_control(), transaction));
+      return Visit::kNext;
+    });
+    if (outcome.ok()) return {};
+    return fail(ErrorCode::kCorruptMessage,
+                fmt::format("cannot read the batch at offset {}", batch.base_offset().value));
+  }
+
+  BatchStream batches_;
+  const ComparedLogs& logs_;
+  RecordReader reader_{RecordLimits::stored()};
+  Buffer batch_;
+  int64_t next_;  // a batch may repeat the records below it
+  std::deque<std::pair<int64_t, uint64_t>> records_;
+};
+
 // Takes the keys whose hash leaves the remainder `index` when it is divided by `count`.
 struct KeyShare {
   uint64_t index = 0, count = 1;
@@ -112,20 +166,23 @@ int64_t first_unmatched(const LastValues& values, const LastValues& others) {
 
 }  // namespace
 
-Result<std::optional<std::string>> compare_all_batches(const ComparedLogs& logs) {
-  const auto first_of = [&](const Buffer& batch) {
-    return batch.empty() ? logs.to : BatchHeader(batch.data()).base_offset().value;
-  };
-  for (BatchStream source(logs.source, logs.source_leader, logs), local(logs.local, logs.local_leader, logs);
+Result<std::optional<std::string>> compare_all_records(const ComparedLogs& logs) {
+  for (RecordDigests source(logs.source, logs.source_leader, logs),
+       local(logs.local, logs.local_leader, logs);
        ;) {
-    TRY_ASSIGN(const Buffer theirs, source.next());
-    TRY_ASSIGN(const Buffer ours, local.next());
-    if (first_of(theirs) < first_of(ours))
-      return fmt::format("offset {} is only in the source", first_of(theirs));
-    if (first_of(ours) < first_of(theirs))
-      return fmt::format("offset {} is only in the copy", first_of(ours));
-    if (!equal(ours, theirs)) return fmt::format("the batches at offset {} differ", first_of(ours));
-    if (ours.empty()) return std::nullopt;
+    TRY_ASSIGN(const Bytes their_batch, source.peek_batch());
+    TRY_ASSIGN(const Bytes our_batch, local.peek_batch());
+    if (!our_batch.empty() && equal(our_batch, their_batch)) {  // the usual case needs no decompression
+      source.skip_batch();
+      local.skip_batch();
+      continue;
+    }
+    TRY_ASSIGN(const auto theirs, source.next());
+    TRY_ASSIGN(const auto ours, local.next());
+    if (theirs.first < ours.first) return fmt::format("offset {} is only in the source", theirs.first);
+    if (ours.first < theirs.first) return fmt::format("offset {} is only in the copy", ours.first);
+    if (ours != theirs) return fmt::format("the records at offset {} differ", ours.first);
+    if (ours.first == logs.to) return std::nullopt;
   }
 }
 

@@ -13,8 +13,8 @@ struct ComparedLogs {
 };
 
 // Both return the first difference.
-// Every batch, with markers and aborted records.
-Result<std::optional<std::string>> compare_all_batches(const ComparedLogs& logs);
+// Every record, with markers and aborted records. The two logs may have them in different batches.
+Result<std::optional<std::string>> compare_all_records(const ComparedLogs& logs);
 // The last committed record of each key. A tombstone equals no record.
 Result<std::optional<std::string>> compare_last_values(const ComparedLogs& logs);
 

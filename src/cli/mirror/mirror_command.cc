@@ -38,6 +38,34 @@ Result<config::Properties> given_mirror_settings(const MirrorSetup& setup) {
   return settings;
 }
 
+// The topics that a vendor's cluster has for itself are excluded until --topics says what is wanted. `stored`: null for a new mirror.
+config::Properties with_vendor_topics_excluded(config::Properties given, const mirror::Settings* stored) {
+  constexpr std::string_view kVendorTopics = "_confluent.*,_redpanda.*";
+  const std::string key(mirror::kTopicsExclude);
+  std::string_view earlier = stored ? stored->get(key) : kVendorTopics;
+  if (!earlier.ends_with(kVendorTopics)) return given;
+  earlier.remove_suffix(std::min(earlier.size(), kVendorTopics.size() + 1));
+  std::string list = given.contains(key) ? given[key] : std::string(earlier);
+  if (!given.contains(mirror::kTopicsInclude)) list.append(list.empty() ? "" : ",").append(kVendorTopics);
+  if (stored || !list.empty()) given[key] = list;
+  return given;
+}
+
+void warn_about_topics(Session& session, const MirrorStatus& status) {
+  if (status.topics.empty())
+    session.warn(fmt::format(
+        "mirror {} copies no topic yet: {}", status.name,
+        status.problems.empty() ? "`moldau mirror describe` shows its progress" : *status.problems.begin()));
+  const mirror::NameFilter selected = status.settings.selected_topics();
+  for (const auto& [name, topic] : status.topics)
+    if (!has_stopped(topic) && !selected.matches(name))
+      session.warn(
+          fmt::format("topic {0} is outside of the filter, but is still copied. Keep it with `moldau mirror "
+                      "stop {1} {0}`, "
+                      "or drop it with `moldau topic delete {0}`",
+                      name, status.name));
+}
+
 Status enable_mirrors(Session& session) {
   protocol::UpdateFeaturesRequest request;
   request.feature_updates.push_back({.feature = kMirrorFeature, .max_version_level = 1});
@@ -64,19 +92,24 @@ Status show_changed_mirror(Session& session, const MirrorScope& scope, mirror::S
   if (!status) status = mirror_status(session.cluster, scope);
   status ? print_mirror(session, *status, false)
          : session.warn("the change was made, but cannot be shown yet: " + status.error().message);
+  if (status && expected == mirror::State::kMirroring) warn_about_topics(session, *status);
   return {};
 }
 
 Status create_mirror(Session& session, const MirrorSetup& setup) {
   const MirrorScope scope{setup.name, {}};
   TRY_ASSIGN(config::Properties settings, given_mirror_settings(setup));
-  TRY_ASSIGN(settings[std::string(mirror::kSourceClusterId)],
-             probe_mirror_source(session.cluster, setup.name));
-  if (Status created = alter_mirror(session.cluster, scope, "create", settings); !created) {
-    if (created.error().code != ErrorCode::kPolicyViolation) return created;
+  TRY_ASSIGN(settings[std::string(mirror::kSourceClusterId)], probe_mirror_source(session, setup.name));
+  const config::Properties with_defaults = with_vendor_topics_excluded(settings, nullptr);
+  Status created = alter_mirror(session.cluster, scope, "create", with_defaults);
+  if (!created && created.error().code == ErrorCode::kPolicyViolation) {
     TRY(enable_mirrors(session));
-    TRY(alter_mirror(session.cluster, scope, "create", settings));
+    created = alter_mirror(session.cluster, scope, "create", with_defaults);
   }
+  // A script may repeat the command with which 0.4 has created the mirror.
+  if (!created && created.error().code == ErrorCode::kDuplicateResource)
+    created = alter_mirror(session.cluster, scope, "create", settings);
+  TRY(std::move(created));
   TRY(show_changed_mirror(session, scope, mirror::State::kMirroring));
   session.conclude(fmt::format("Created mirror {}.", scope.name));
   return {};
@@ -139,14 +172,14 @@ void add_mirror_settings(CLI::App& app, MirrorSetup& setup) {
     app.add_option(option, setup.settings[key], description)->expected(1)->allow_extra_args(false);
   };
   add("--topics", mirror::kTopicsInclude,
-      "regular expressions for the topics, separated by commas; at first all");
+      "regular expressions for the topics, separated by commas; at first all but _confluent* and _redpanda*");
   add("--exclude-topics", mirror::kTopicsExclude, "likewise, for topics to leave out");
   add("--groups", mirror::kGroupsInclude, "likewise, for the groups whose offsets are copied; at first all");
   add("--exclude-groups", mirror::kGroupsExclude, "likewise, for groups to leave out");
   add("-r,--replication-factor", mirror::kReplicationFactor,
       "of new topics; at first the source's, as far as there are brokers");
   app.add_option("-c,--config", setup.configs,
-                 "KEY=VALUE for new topics, unless it is copied from the source; may be repeated")
+                 "KEY=VALUE for new topics, unless the source has a valid value to copy; may be repeated")
       ->allow_extra_args(false);
   add_size_option(app, "--throttle", setup.throttle,
                   "limit the copy to this many bytes per second on each broker, as in 50MB");
@@ -157,12 +190,14 @@ void add_mirror_setup(CommandLine& line) {
   add_mirror_settings(line.add("create", "check the source, and begin to copy its topics",
                                [setup](Session& s) { return create_mirror(s, *setup); }),
                       *setup);
-  CLI::App& start =
-      line.add("start", "change the filters or other settings, and copy the topics that then match",
-               [setup](Session& s) -> Status {
-                 TRY_ASSIGN(const config::Properties settings, given_mirror_settings(*setup));
-                 return change_mirror(s, {setup->name, {}}, "start", settings);
-               });
+  CLI::App& start = line.add(
+      "start", "change the filters or other settings, and copy the topics that then match",
+      [setup](Session& s) -> Status {
+        TRY_ASSIGN(const config::Properties settings, given_mirror_settings(*setup));
+        const MirrorScope scope{setup->name, {}};
+        TRY_ASSIGN(const MirrorStatus before, mirror_status(s.cluster, scope));
+        return change_mirror(s, scope, "start", with_vendor_topics_excluded(settings, &before.settings));
+      });
   add_mirror_settings(start, *setup);
   start.add_flag("--no-throttle", setup->no_throttle, "remove the limit")->excludes("--throttle");
 }
@@ -179,15 +214,21 @@ void add_mirror_changes(CommandLine& line) {
   CLI::App* recover = add("recover", "check failed partitions again", [o, recopy](Session& s) {
     return *recopy ? recopy_topics(s, *o) : recover_mirror(s, o->scope);
   });
-  recover->add_flag("--recopy", *recopy, "delete the named topics here, and copy them again");
+  recover->add_flag("--recopy", *recopy,
+                    "delete the named topics here, and copy them again if the source still has them");
   CLI::App* promote =
       add("promote", "wait until the copy is complete and the source is quiet, then make the topics writable",
           [o](Session& s) { return promote_mirror(s, *o); });
   CLI::App* stop = add("stop", "make the topics writable without the source; records may be missing",
                        [o](Session& s) { return stop_mirror(s, *o); });
-  for (CLI::App* app : {recover, promote}) add_mirror_source(*app, o->source);
+  auto groups = std::make_shared<std::vector<std::string>>();
+  CLI::App* wait =
+      &line.add("wait", "wait until consumer groups have left the source, and have the same offsets here",
+                [o, groups](Session& s) { return wait_for_groups(s, *o, *groups); });
+  add_mirror_name(*wait, o->scope.name).add_option("GROUP", *groups, "the groups that move")->required();
+  for (CLI::App* app : {recover, promote, wait}) add_mirror_source(*app, o->source);
   for (CLI::App* app : {recover, stop}) app->add_flag("-y,--yes", o->yes, "do not ask");
-  for (CLI::App* app : {promote, stop})
+  for (CLI::App* app : {promote, stop, wait})
     add_seconds_option(*app, "--max-wait", o->max_wait_s, 0, "when to give up: seconds, or as in 1h");
   add_mirror_name(line.add("delete", "forget a mirror that has stopped; its topics stay",
                            [o](Session& s) -> Status {

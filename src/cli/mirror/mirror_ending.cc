@@ -4,11 +4,11 @@
 
 #include <utility>
 
-#include "cli/mirror/cluster_facts.h"
+#include "cli/mirror/group_facts.h"
 #include "cli/mirror/mirror_views.h"
+#include "cli/mirror/source_watch.h"
 #include "client/admin/configs.h"
 #include "client/topics.h"
-#include "protocol/messages/delete_topics.h"
 #include "protocol/messages/list_offsets.h"
 
 namespace moldau::cli {
@@ -17,8 +17,6 @@ namespace {
 using mirror::DescribedPartition;
 using mirror::DescribedTopic;
 using mirror::State;
-
-constexpr Duration kQuietSource = std::chrono::seconds(1);
 
 Result<MirrorStatus> stop_and_wait(Session& session, const MirrorEnding& options) {
   TRY(alter_mirror(session.cluster, options.scope, "stop"));
@@ -65,19 +63,25 @@ void warn_of_empty_policies(Session& session, const MirrorStatus& stopped) {
 Status check_no_hidden_records(Cluster& source, const ClusterFacts& facts) {
   constexpr int32_t kSeesLogEnd = -2;  // Kafka's debugging replica
   TRY_ASSIGN(const auto topics, all_topics(source));
+  std::vector<Cluster::Ask<protocol::ListOffsetsRequest>> asks;
   for (const auto& [name, range] : facts.ranges) {
     const PartitionInfo* partition = find_partition(topics, name.topic, name.partition);
     if (!partition || !partition->under_replicated()) continue;
-    protocol::ListOffsetsRequest request{.replica_id = kSeesLogEnd};
-    request.topics.push_back({.name = name.topic});
-    request.topics.back().partitions.push_back({name.partition, kNoLeaderEpoch.value, kLatest});
-    TRY_ASSIGN(const auto reply, source.ask_broker(facts.leaders.at(name), request));
+    asks.push_back({facts.leaders.at(name), {.replica_id = kSeesLogEnd}});
+    asks.back().request.topics.push_back({name.topic, {{name.partition, kNoLeaderEpoch.value, kLatest}}});
+  }
+  auto replies = source.ask_each<protocol::ListOffsetsRequest>(asks);
+  for (size_t i = 0; i < asks.size(); ++i) {
+    TRY_ASSIGN(const auto reply, std::move(replies[i]));
+    const auto& asked = asks[i].request.topics.front();
+    const TopicPartitionName name{std::string(asked.name), asked.partitions.front().partition_index};
+    const int64_t end = facts.ranges.at(name).end;
     for (const auto& topic : reply->topics)
       for (const auto& found : topic.partitions)
-        if (found.error_code != 0 || found.offset > range.end)
+        if (found.error_code != 0 || found.offset > end)
           return fail(ErrorCode::kNotEnoughReplicas,
                       fmt::format("{}-{} may have records from offset {} that wait for its replicas",
-                                  name.topic, name.partition, range.end));
+                                  name.topic, name.partition, end));
   }
   return {};
 }
@@ -100,6 +104,7 @@ class Promotion {
     for (const auto& [name, topic] : ready.topics)
       if (has_stopped(topic) && !seen_.ranges.empty() && stopped.topics.erase(name) > 0)
         stopped.stopped_topics.insert(name);
+    if (seen_.ranges.empty() && options_.scope.topics.empty()) TRY(set_kept_aside(source_, stopped));
     TRY(check_promotable(stopped));
     return check_afterwards(stopped);
   }
@@ -111,8 +116,10 @@ class Promotion {
       if (!partition.failure.empty())
         allowed = fail(
             ErrorCode::kPolicyViolation,
-            fmt::format("{}-{} has failed: {}. Recover it, or accept its records with `moldau mirror stop`",
-                        topic.name, partition.partition_index, partition.failure));
+            fmt::format(
+                "{0}-{1} has failed: {2}. Keep its records with `moldau mirror stop {3} {0}`, or follow the "
+                "source with `moldau mirror recover {3} {0} --recopy`",
+                topic.name, partition.partition_index, partition.failure, status.name));
       else if (topic.state == mirror::state_name(State::kPaused))
         allowed =
             fail(ErrorCode::kPolicyViolation, fmt::format("topic {} is paused. Resume it first", topic.name));
@@ -151,24 +158,17 @@ class Promotion {
           return entry.second.state == mirror::state_name(State::kStopping);
         }))
       return "";
-    auto theirs = read_cluster_facts(source_, status);
+    auto theirs = read_source_facts(source_, session_.cluster, status);
     if (!theirs) return "the source: " + theirs.error().message;
-    const bool has_moved = !have_same_ends(*theirs, seen_) || theirs->groups != seen_.groups;
     seen_ = *std::move(theirs);
-    if (has_moved) quiet_since_ = source_.wire().now();
-    if (source_.wire().now() - quiet_since_ < kQuietSource)
-      return "the source's producers and consumers to stop";
+    if (std::string active = watch_.awaited_quiet(seen_); !active.empty()) return active;
     if (const Status visible = check_no_hidden_records(source_, seen_); !visible)
       return "the source: " + visible.error().message;
     if (const std::string backlog = find_share_backlog(source_, seen_); !backlog.empty())
       return backlog +
              ". The state of share groups is not copied; `moldau mirror start --exclude-groups` skips this "
              "check";
-    const auto consuming = find_consuming_group(source_, status, seen_);
-    if (!consuming) return "the source: " + consuming.error().message;
-    if (std::exchange(had_consumers_, !consuming->empty()) && !had_consumers_)
-      return "the last commits in the source";
-    if (had_consumers_) return fmt::format("the members of group {} to leave the source", *consuming);
+    if (std::string members = watch_.awaited_members(status, seen_); !members.empty()) return members;
     const auto ours = read_cluster_facts(session_.cluster, status);
     if (!ours) return ours.error().message;
     const auto differences = compare_facts(status, options_.scope.topics.empty(), seen_, *ours);
@@ -179,15 +179,10 @@ class Promotion {
     return first;
   }
 
-  static bool have_same_ends(const ClusterFacts& a, const ClusterFacts& b) {
-    return std::ranges::equal(a.ranges, b.ranges, [](const auto& x, const auto& y) {
-      return x.first == y.first && x.second.end == y.second.end;
-    });
-  }
-
-  static Result<ClusterFacts> read_again(Cluster& cluster, const MirrorStatus& stopped) {
+  Result<ClusterFacts> read_again(Cluster& cluster, const MirrorStatus& stopped) {
     for (Retry retry(cluster);;) {
-      auto facts = read_cluster_facts(cluster, stopped);
+      auto facts = &cluster == &source_ ? read_source_facts(source_, session_.cluster, stopped)
+                                        : read_cluster_facts(cluster, stopped);
       if (facts) return facts;
       if (!retry.again(facts.error()))
         return fail(facts.error().code,
@@ -233,8 +228,7 @@ class Promotion {
   const MirrorEnding& options_;
   ClusterFacts seen_;  // of the source
   std::vector<std::string> only_here_;
-  bool had_consumers_ = false;
-  Instant quiet_since_ = source_.wire().now();
+  SourceWatch watch_{source_};
 };
 
 bool has_stopped_earlier(const DescribedTopic& topic) {
@@ -288,41 +282,6 @@ void rewind_groups(Session& session, const ClusterFacts& before, const MirrorSta
   }
 }
 
-Status check_all_partitions_online(Cluster& cluster, const std::string& name) {
-  TRY_ASSIGN(const TopicInfo topic, existing_topic(cluster, name));
-  std::vector<OffsetQuery> queries;
-  queries.reserve(topic.partitions.size());
-  for (const PartitionInfo& partition : topic.partitions) queries.push_back({name, partition.index, kLatest});
-  TRY_ASSIGN(const auto ends, find_offsets(cluster, queries));
-  for (const auto& end : ends)
-    if (!end.known()) return fail(end.error);
-  return {};
-}
-
-Status check_recopy(Cluster& source, const MirrorStatus& status) {
-  const mirror::NameFilter filter = status.settings.topics();
-  for (const auto& [name, topic] : status.topics) {
-    if (topic.state != mirror::state_name(State::kMirroring) || !status.settings.adds_topics() ||
-        !filter.matches(name))
-      return fail(
-          ErrorCode::kPolicyViolation,
-          fmt::format("topic {} would not be copied again: it is paused, stopped or outside of the filter",
-                      name));
-    if (std::ranges::any_of(topic.partitions, [](const auto& p) {
-          return p.failure == mirror::kLostStop || p.leader_epoch < 0;
-        }))
-      return fail(
-          ErrorCode::kPolicyViolation,
-          fmt::format("topic {} may have records that were written here; see `moldau mirror describe`",
-                      name));
-    if (const Status found = check_all_partitions_online(source, name); !found)
-      return fail(found.error().code,
-                  fmt::format("cannot read all of topic {} in the source ({}), so this may be its only copy",
-                              name, error_name(found.error().code)));
-  }
-  return {};
-}
-
 }  // namespace
 
 Status promote_mirror(Session& session, const MirrorEnding& options) {
@@ -362,34 +321,6 @@ Status stop_mirror(Session& session, const MirrorEnding& options) {
   });
   print(session.out, session.format, table);
   session.warn("the topics are writable. Whatever the source has from the stop offsets on is missing here");
-  return {};
-}
-
-Status recopy_topics(Session& session, const MirrorEnding& options) {
-  if (options.scope.topics.empty()) return invalid_request("--recopy needs the names of the topics");
-  TRY(confirm_mirror_change(session, options.yes,
-                            "This deletes the copies here, also the records that the source no longer has."));
-  TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, options.scope));
-  TRY(with_mirror_source(session, status, options.source,
-                         [&](Cluster& source) { return check_recopy(source, status); }));
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = session.cluster.timeout_ms();
-  for (const auto& [name, topic] : status.topics) request.topics.push_back({std::nullopt, topic.topic_id});
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request, {6, 6}));
-  for (const auto& result : reply->responses)
-    if (result.error_code != 0)
-      return std::unexpected(
-          answer_error(result.name.value_or("a topic"), result.error_code, result.error_message));
-  TRY_ASSIGN(const MirrorStatus again, await_mirror(session.cluster, options.scope, session.cluster.timeout(),
-                                                    [&](const MirrorStatus& now) -> std::string {
-                                                      for (const auto& [name, topic] : now.topics)
-                                                        if (topic.topic_id == status.topics.at(name).topic_id)
-                                                          return "the new copy of " + name;
-                                                      return {};
-                                                    }));
-  print_mirror(session, again, false);
-  session.conclude(fmt::format("Mirror {} copies {} again from the beginning.", options.scope.name,
-                               names_phrase("topic", options.scope.topics)));
   return {};
 }
 

@@ -1,4 +1,4 @@
-// moldau mirror promote, stop and recover --recopy: the commands that end a copy.
+// moldau mirror promote, stop, wait and recover --recopy: the commands that end a copy, of topics or of groups.
 #pragma once
 #include "cli/mirror/mirror_status.h"
 
@@ -13,6 +13,8 @@ struct MirrorEnding {
 
 Status promote_mirror(Session& session, const MirrorEnding& options);
 Status stop_mirror(Session& session, const MirrorEnding& options);
+// Ends when these groups have left the source, and have the same offsets here.
+Status wait_for_groups(Session& session, const MirrorEnding& options, const std::vector<std::string>& groups);
 Status recopy_topics(Session& session, const MirrorEnding& options);
 
 }  // namespace moldau::cli

@@ -94,11 +94,13 @@ Result<MirrorStatus> mirror_status(Cluster& cluster, const MirrorScope& scope, b
   return status;
 }
 
-Result<std::string> probe_mirror_source(Cluster& cluster, const std::string& name) {
+Result<std::string> probe_mirror_source(Session& session, const std::string& name) {
+  Cluster& cluster = session.cluster;
   TRY(mirror::validate_mirror_name(name));
   TRY_ASSIGN(const auto replies,
              ask_about_mirrors(cluster, {.name = name, .probe = true}, cluster.timeout()));
   std::string id;
+  std::set<std::string_view> shown;
   for (const auto& [broker, reply] : replies) {
     if (!reply) return std::unexpected(reply.error());
     if (!id.empty() && id != (*reply)->probed_cluster_id)
@@ -106,6 +108,9 @@ Result<std::string> probe_mirror_source(Cluster& cluster, const std::string& nam
           fmt::format("{}.properties leads to another cluster on broker {} than on broker {}", name,
                       broker.value, replies.begin()->first.value));
     id = (*reply)->probed_cluster_id;
+    for (const auto& mirror : (*reply)->mirrors)
+      for (const std::string_view warning : mirror.problems)
+        if (shown.insert(warning).second) session.warn(warning);
   }
   return id;
 }

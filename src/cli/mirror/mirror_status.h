@@ -45,8 +45,8 @@ struct MirrorStatus {
 Result<std::map<std::string, MirrorStatus>> all_mirrors(Cluster& cluster);
 // `refresh` makes the brokers poll the source soon.
 Result<MirrorStatus> mirror_status(Cluster& cluster, const MirrorScope& scope, bool refresh = false);
-// The id of the cluster to which the file of that name leads on every broker.
-Result<std::string> probe_mirror_source(Cluster& cluster, const std::string& name);
+// The id of the cluster to which the file of that name leads on every broker. Shows the brokers' warnings about that file.
+Result<std::string> probe_mirror_source(Session& session, const std::string& name);
 Status alter_mirror(Cluster& cluster, const MirrorScope& scope, std::string_view action,
                     const config::Properties& settings = {});
 // Asks on a terminal, unless `yes` is set.

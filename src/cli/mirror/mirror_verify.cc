@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/mirror/group_facts.h"
 #include "cli/mirror/log_comparison.h"
 #include "cli/mirror/mirror_checks.h"
 #include "client/topics.h"
@@ -29,7 +30,7 @@ std::optional<MirrorDifference> verify_partition(ComparedLogs logs, OffsetRange 
         subject, fmt::format("offsets {} to {} are only in the source", theirs.start, ours.start - 1)};
   logs.from = std::max(theirs.start, ours.start);
   logs.to = is_compacted ? std::min({theirs.stable, ours.stable, ours.end}) : std::min(theirs.end, ours.end);
-  const auto compared = is_compacted ? compare_last_values(logs) : compare_all_batches(logs);
+  const auto compared = is_compacted ? compare_last_values(logs) : compare_all_records(logs);
   if (!compared) return MirrorDifference{subject, compared.error().message, true};
   if (const std::optional<std::string>& difference = *compared) {
     const bool may_be_newer = is_compacted && (has_grown_beyond(logs.source, logs) != false ||
@@ -53,8 +54,9 @@ std::optional<MirrorDifference> verify_partition(ComparedLogs logs, OffsetRange 
   return std::nullopt;
 }
 
-Status verify_against(Session& session, Cluster& source, const MirrorStatus& status, bool whole) {
-  TRY_ASSIGN(ClusterFacts theirs, read_cluster_facts(source, status));
+Status verify_against(Session& session, Cluster& source, MirrorStatus status, bool whole) {
+  TRY_ASSIGN(const auto kept, whole ? set_kept_aside(source, status) : std::vector<std::string>());
+  TRY_ASSIGN(ClusterFacts theirs, read_source_facts(source, session.cluster, status));
   source.wire().pause(std::chrono::milliseconds(300));  // a running copy passes these ends meanwhile
   TRY_ASSIGN(ClusterFacts ours, read_cluster_facts(session.cluster, status));
   std::vector<MirrorDifference> differences = compare_facts(status, whole, theirs, ours);
@@ -85,6 +87,7 @@ Status verify_against(Session& session, Cluster& source, const MirrorStatus& sta
       {{"result", differences.empty() ? "equal" : result_of(differences.front())},
        {"partitions", partitions},
        {"groups", std::ssize(theirs.groups)},
+       {"kept_topics", kept},
        {"groups_only_here", groups_only_here(theirs, ours)},
        {"local_groups", std::vector(status.local_groups.begin(), status.local_groups.end())}},
       {}};
