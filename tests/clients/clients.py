@@ -84,6 +84,10 @@ def streams_jars():
     return _jars(kafka.VERSION, "kafka-streams", "streams-pom.xml")
 
 
+def debezium_jars() -> pathlib.Path:
+    return _jars(kafka.VERSION, "debezium", "debezium-pom.xml")
+
+
 def mirror_maker_jars() -> pathlib.Path:
     return _jars("3.9.2", "mirror-maker", "mirror-maker-pom.xml")
 

@@ -4,7 +4,7 @@ import pathlib
 import sys
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent)
-from clients.clients import CLIENTS, streams_jars  # noqa: E402
+from clients.clients import CLIENTS, debezium_jars, streams_jars  # noqa: E402
 from harness import released  # noqa: E402
 from kafka import kafka  # noqa: E402
 
@@ -14,5 +14,6 @@ if __name__ == "__main__":
     for client in CLIENTS:
         client.ready()
     streams_jars()
+    debezium_jars()
     for release in released.COMMITS:
         released.program(release)

@@ -34,7 +34,7 @@ class Mirror:
 
     def run(self, action, *arguments, code=0):
         """The JSON output, or else the standard error."""
-        source = ("--source", self.file) if action in ("promote", "verify", "acls", "recover") else ()
+        source = ("--source", self.file) if action in ("promote", "verify", "acls", "recover", "wait") else ()
         done = moldau(self.target, "mirror", action, self.name, *arguments, *source, "--format", "json", check=False)
         assert code in (None, done.returncode), done
         self.stderr = done.stderr

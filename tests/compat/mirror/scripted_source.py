@@ -49,6 +49,7 @@ class ScriptedSource(socketserver.ThreadingTCPServer):
         self.logs, self.groups, self.cluster_id = logs, {}, "scripted"
         self.connections, self.faults, self.closed = [], [], threading.Event()
         self.before_fetch = lambda: None
+        self.versions, self.absent = dict(VERSIONS), set()  # the latter are not advertised
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def replace(self, **logs):
@@ -74,7 +75,7 @@ class ScriptedSource(socketserver.ThreadingTCPServer):
     def respond(self, frame):
         key, version, _, client_length = struct.unpack_from(">hhih", frame)
         api = next(api for api in Apis.all() if api.key == key)
-        if api.name not in VERSIONS:
+        if api.name not in self.versions or api.name in self.absent:
             self.faults.append(api.name)
         request = decode(api.request, version, frame[10 + client_length + (version in api.flexible):])
         if request.get("allow_auto_topic_creation") or request.get("replica_id", -1) != -1:
@@ -82,7 +83,8 @@ class ScriptedSource(socketserver.ThreadingTCPServer):
         return frame[4:8] + encode(api.response, version, getattr(self, api.name.lower())(request))
 
     def apiversions(self, _):
-        return {"api_keys": [{"api_key": api.key, "max_version": VERSIONS.get(api.name, api.versions.last)} for api in Apis.all() if api.request]}
+        return {"api_keys": [{"api_key": api.key, "max_version": self.versions.get(api.name, api.versions.last)}
+                             for api in Apis.all() if api.request and api.name not in self.absent]}
 
     def metadata(self, request):
         names = self.logs if request["topics"] is None else [topic["name"] for topic in request["topics"]]
@@ -115,4 +117,4 @@ class ScriptedSource(socketserver.ThreadingTCPServer):
 
     def offsetfetch(self, request):
         return {"topics": [{"name": topic, "partitions": [{"partition_index": index, "committed_offset": offset}]}
-                           for (topic, index), offset in self.groups[request["group_id"]].items()]}
+                           for (topic, index), offset in self.groups.get(request["group_id"], {}).items()]}

@@ -1,5 +1,8 @@
 """Mirrors between two Moldau clusters."""
+import contextlib
 import functools
+import threading
+import time
 
 import pytest
 
@@ -19,7 +22,7 @@ from harness.raw_producer import RawProducer
 from harness.topics import alter_configs, create_on, delete_on, reassigned
 from harness.waiting import wait_until
 
-POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 44, 78
+OFFSET_OUT_OF_RANGE, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 1, 44, 78
 FIRST_OF_PRODUCER = {"producer_id": 900, "producer_epoch": 0, "base_sequence": 0}
 
 
@@ -29,6 +32,21 @@ def source_with(context, *values, configs=None):
     for value in values:
         write(source, "t", value)
     return source
+
+
+@contextlib.contextmanager
+def writing(broker, topic):
+    def produce():
+        while not done.wait(0.05):
+            write(broker, topic, b"more")
+    done = threading.Event()
+    thread = threading.Thread(target=produce)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
 
 
 def transact(producer, value, commits):
@@ -61,6 +79,79 @@ def test_promote_moves_records_transactions_configs_and_offsets(context):
     write(source, "t", b"too late")
     mirror.run("promote", code=1)
     assert "the source now ends at 6" in mirror.stderr
+
+
+@pytest.mark.parametrize("command", [("promote",), ("stop", "--yes")])
+def test_a_move_leaves_no_trace_until_the_first_write(context, command):
+    """Debezium and Karapace read until they have seen the offset before the end."""
+    source = source_with(context)
+    write(source, "t", b"theirs", **FIRST_OF_PRODUCER | {"producer_epoch": 7})
+    commit(source, "idle", "t", 1)
+    mirror = Mirror(context, source).create()
+    target = mirror.target
+    mirror.until_equal()
+    mirror.run(*command)
+    target.kill9()
+    target.start()
+    assert produced(target, "t", batch([b"refused"], crc=1))["error_code"] != 0
+    assert wait_until(lambda: max(fetched(target, "t")["high_watermark"], 0), 30, "a leader") == 1
+    assert fetched(target, "t", 2)["error_code"] == OFFSET_OUT_OF_RANGE
+    assert [group["lag"] for group in wait_until(lambda: moldau_json(target, "group list"), 30, "the group")] == [0]
+    write(target, "t", b"ours", **FIRST_OF_PRODUCER)
+    assert receive(target, "t") == ["0 theirs", "2 ours"]
+
+
+def test_the_first_write_may_be_a_transaction_with_a_producer_id_of_the_source(context):
+    source = source_with(context)
+    for _ in range(3):
+        theirs = RawProducer(source, "writer", "t")
+    transact(theirs, b"theirs", True)
+    mirror = Mirror(context, source).create()
+    mirror.run("promote")
+    ours = RawProducer(mirror.target, "writer", "t")
+    assert ours.ids["producer_id"] == theirs.ids["producer_id"] and ours.ids["producer_epoch"] < theirs.ids["producer_epoch"]
+    transact(ours, b"ours", True)
+    wait_until(lambda: receive(mirror.target, "t") == ["0 theirs", "3 ours"], 30, "the local transaction")
+
+
+def test_consumers_move_before_the_producers(context):
+    source = source_with(context, b"a", b"b")
+    mirror = Mirror(context, source).create("--exclude-groups", "skipped")
+    member = context.close_at_end(rdkafka.library().Consumer(rdkafka.settings(source, group_id="g", auto_offset_reset="earliest")))
+    member.subscribe(["t"])
+    wait_until(lambda: (message := member.poll(0.1)) and message.offset() == 1, 30, "both records")
+    assert "members of group g" in mirror.run("wait", "g", "--max-wait", "1", code=1)
+    assert "does not copy group skipped" in mirror.run("wait", "skipped", code=1)
+    assert "no offsets of group typo" in mirror.run("wait", "typo", code=1)
+    member.close()
+    with writing(source, "t"):
+        assert mirror.run("wait", "g") == [{"group": "g", "topic": "t", "partition": 0, "offset": 2}]
+        assert "the producers of t-0" in mirror.run("promote", "--max-wait", "2", code=1)
+    commit(mirror.target, "g", "t", 3)
+    mirror.run("promote")
+    assert committed(mirror.target, "g")["t", 0][0] == 3
+
+
+def test_create_warns_of_keys_without_effect_and_of_an_empty_copy(context):
+    mirror = Mirror(context, source_with(context), client={"topics": "t", "sasl.mechanism": "PLAIN", "canary": ""})
+    warnings = mirror.create("--topics", "typo").stderr
+    for text in ("the key topics has no effect", "sasl.mechanism has no effect. Check security.protocol", "copies no topic yet: the source shows no"):
+        assert text in warnings
+    assert "canary" not in warnings
+
+
+def test_the_lag_stays_known_under_a_quota_of_the_source(context):
+    source = source_with(context, b"first")
+    mirror = Mirror(context, source).create()
+    mirror.partition("t", high_watermark=1)
+    moldau(source, "quota", "set", "--client-id", "moldau-mirror-old", "consumer_byte_rate=2000")
+    end, deadline = 1, time.monotonic() + 25  # a connection counts as lost after 15 s
+    while time.monotonic() < deadline:
+        write(source, "t", bytes(40_000))
+        end += 1
+        assert mirror.run("describe")["topics"][0]["lag"] is not None
+        time.sleep(0.5)
+    mirror.until(lambda seen: (p := seen["partitions"][0])["high_watermark"] + p["lag"] == end and "quota" in p["note"])
 
 
 def test_a_mirrored_topic_is_read_only(context):
@@ -323,6 +414,7 @@ def test_a_leader_that_lacks_the_seal_writes_one(context):
     stale, sealed = cluster.brokers.values()
     stale.stop()
     mirror.run("stop", "--yes")
+    write(sealed, "t", b"lost")
     sealed.stop()
     stale.start()
     result = wait_until(lambda: (done := produced(stale, "t", batch([b"ours"], now_ms(), **FIRST_OF_PRODUCER)))["error_code"] == 0 and done, 90, "")

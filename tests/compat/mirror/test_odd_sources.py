@@ -49,7 +49,7 @@ def test_a_contradiction_fails_its_partition_and_deletes_nothing(context):
     mirror.partition("healthy", high_watermark=4)
     assert "has failed" in mirror.run("promote", code=1)
     assert mirror.run("verify", "replaced", code=1)["differences"] == [
-        {"subject": "replaced-0", "result": "different", "detail": "the batches at offset 2 differ"}]
+        {"subject": "replaced-0", "result": "different", "detail": "the records at offset 2 differ"}]
     assert "the recovery of partition 0" in str(moldau_json(mirror.target, "controller status")["operations"])
     assert reasons(moldau_json(mirror.target, "cluster health", 1)) == {"stalled_mirror"}
     assert int(metrics(mirror.target)['moldau_mirror_partitions{mirror="old",state="FAILED"}']) == len(changes)
@@ -162,13 +162,36 @@ def test_compaction_that_began_during_a_pause_counts(context):
 
 
 @pytest.mark.full
-def test_a_deleted_topic_and_a_lost_marker_fail_after_some_patience(context):
-    source, mirror = mirrored(context, gone=three(), unmarked=Log().add(b"a", **OPEN).add(b"b"))
-    source.replace(gone=None)
+def test_a_lost_marker_fails_after_some_patience(context):
+    _, mirror = mirrored(context, unmarked=Log().add(b"a", **OPEN).add(b"b"))
     mirror.partition("unmarked", "no longer has its marker", state="FAILED")
-    mirror.partition("gone", "was deleted", state="FAILED")
-    assert "in the source" in mirror.run("recover", "gone", "--recopy", "--yes", code=1)
-    assert len(receive(mirror.target, "gone")) == 3
+
+
+def test_a_topic_that_the_source_has_deleted_can_be_dropped_or_kept(context):
+    source, mirror = mirrored(context, t=three(), dropped=three(), kept=three())
+    source.replace(dropped=None, kept=None)
+    assert "its only copy" in mirror.run("recover", "dropped", "--recopy", "--yes", code=1)  # the source's metadata may be old
+    for name in ("dropped", "kept"):
+        mirror.partition(name, "was deleted", state="FAILED")
+    assert "`moldau mirror stop old kept`" in mirror.run("promote", code=1)
+    assert [row["topic"] for row in mirror.run("recover", "dropped", "--recopy", "--yes")["topics"]] == ["kept", "t"]
+    mirror.run("stop", "kept", "--yes")
+    assert mirror.run("verify")["kept_topics"] == ["kept"]
+    for _ in range(2):
+        assert [row["topic"] for row in mirror.run("promote")] == ["t"]
+    assert len(receive(mirror.target, "kept")) == 3
+
+
+def test_a_topic_that_is_excluded_later_can_be_dropped_or_kept(context):
+    source, mirror = mirrored(context, t=three(), dropped=three(), kept=three())
+    mirror.run("start", "--exclude-topics", "dropped,kept")
+    assert "`moldau topic delete dropped`" in mirror.stderr
+    delete_on(mirror.target, "dropped")
+    mirror.run("stop", "kept", "--yes")
+    source.logs["kept"].add(b"d")
+    assert mirror.run("verify")["kept_topics"] == ["kept"]
+    assert mirror.run("verify", "kept", code=1)["result"] == "different"
+    assert [row["topic"] for row in mirror.run("promote")] == ["t"]
 
 
 @pytest.mark.full
@@ -208,7 +231,7 @@ def test_a_silent_source_delays_neither_a_stop_nor_the_shutdown(context):
         log.add(b"late").add(b"later")
     released.set()
     mirror.partition("other", high_watermark=5)
-    assert fetched(mirror.target, "t")["high_watermark"] == 4  # the seal
+    assert fetched(mirror.target, "t")["high_watermark"] == 3
     source.before_fetch = source.closed.wait
     mirror.target.stop(within=20)
 
