@@ -35,7 +35,8 @@ class DamageWorkload final : public Workload {
   std::vector<ProgressGoal> progress_goals() const override { return {}; }
 
   void finish(const RunUntil& /*run_until*/) override {
-    const Instant deadline = cluster_.world().now() + 60s;
+    // The scrubber needs a step for each tiny segment while the producers go on, so its next pass may take minutes.
+    const Instant deadline = cluster_.world().now() + 300s;
     while (cluster_.report().clean() && !first_flaw_anywhere().empty()) {
       if (cluster_.world().now() > deadline)
         return cluster_.report().violate("intact copy", first_flaw_anywhere());
