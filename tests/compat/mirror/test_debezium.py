@@ -23,7 +23,7 @@ AUTO_CREATION = {"auto.create.topics.enable": "true"}
 class Database:
     def __init__(self, folder):
         self.port, files = free_port(), folder / "database"
-        files.mkdir()
+        run(["mariadb-install-db", "--no-defaults", "--user=root", f"--datadir={files}", "--skip-test-db", "--force"], within=300, check=True)
         self.process = Process(["/usr/sbin/mariadbd", "--no-defaults", "--user=root", f"--datadir={files}", "--skip-grant-tables", "--socket=socket",
                                 "--bind-address=127.0.0.1", f"--port={self.port}", "--log-bin=log", "--binlog-format=ROW", "--server-id=1"],
                                folder / "database.log", cwd=files)
