@@ -161,9 +161,4 @@ void SimFileSystem::zero(const std::string& path, int64_t position, int64_t leng
   node->corrupt(position, std::vector<uint8_t>(static_cast<size_t>(length)));
 }
 
-const PagedBytes* SimFileSystem::content(const std::string& path) const {
-  const Node node = find(path);
-  return node && !node->is_directory() ? &node->content() : nullptr;
-}
-
 }  // namespace moldau::sim

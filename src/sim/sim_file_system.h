@@ -105,9 +105,11 @@ class SimFileSystem final : public io::FileSystem {
   int64_t mounts() const { return power_losses_ + remounts_; }
   int64_t used_bytes() const { return *used_bytes_; }
   // A file's bytes as processes see them, for checks. Not counted; null: there is no such file.
-  const PagedBytes* content(const std::string& path) const;
+  const PagedBytes* content(const std::string& path) const { return file_content(root_, path); }
   // The paths of all files in the directory and its subdirectories, sorted by directory and name. Not counted.
-  std::vector<std::string> files_below(const std::string& directory) const;
+  std::vector<std::string> files_below(const std::string& directory) const {
+    return file_paths_below(root_, directory);
+  }
   // One line a file or directory, sorted: "/t-0/00.log 512" or "/t-0/". Not counted.
   std::string tree() const { return tree_listing(root_); }
   // Of all names and contents.

@@ -28,6 +28,11 @@ std::vector<std::string> split(const std::string& path) {
   return parts;
 }
 
+void add_file_paths(const SimInode& node, const std::string& path, std::vector<std::string>& paths) {
+  if (!node.is_directory()) paths.push_back(path);
+  for (const auto& [name, child] : node.entries) add_file_paths(*child, (path + "/").append(name), paths);
+}
+
 }  // namespace
 
 std::shared_ptr<SimInode> find_node(const std::shared_ptr<SimInode>& root, const std::string& path) {
@@ -169,6 +174,18 @@ void PendingNames::lose(Loss loss, Prng& prng) {
     }
   }
   names_.clear();
+}
+
+const PagedBytes* file_content(const std::shared_ptr<SimInode>& root, const std::string& path) {
+  const auto node = find_node(root, path);
+  return node && !node->is_directory() ? &node->content() : nullptr;
+}
+
+std::vector<std::string> file_paths_below(const std::shared_ptr<SimInode>& root,
+                                          const std::string& directory) {
+  std::vector<std::string> paths;
+  if (const auto node = find_node(root, directory)) add_file_paths(*node, directory, paths);
+  return paths;
 }
 
 }  // namespace moldau::sim

@@ -23,6 +23,9 @@ io::IoResult<NamePlace> place_of(const std::shared_ptr<SimInode>& root, const st
 void each_node(const std::shared_ptr<SimInode>& root, const std::function<void(SimInode&)>& visit);
 std::string tree_listing(const std::shared_ptr<SimInode>& root);
 uint64_t tree_digest(const std::shared_ptr<SimInode>& root);
+const PagedBytes* file_content(const std::shared_ptr<SimInode>& root, const std::string& path);
+std::vector<std::string> file_paths_below(const std::shared_ptr<SimInode>& root,
+                                          const std::string& directory);
 
 struct NameChange {
   std::shared_ptr<SimInode> node;

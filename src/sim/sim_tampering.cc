@@ -19,11 +19,6 @@ std::shared_ptr<SimInode> durable_copy(const SimInode& node, const std::shared_p
   return copy;
 }
 
-void add_file_paths(const SimInode& node, const std::string& path, std::vector<std::string>& paths) {
-  if (!node.is_directory()) paths.push_back(path);
-  for (const auto& [name, child] : node.entries) add_file_paths(*child, (path + "/").append(name), paths);
-}
-
 }  // namespace
 
 void SimFileSystem::erase(const std::string& path) {
@@ -64,12 +59,6 @@ void SimFileSystem::mount(const std::string& directory, const SimFileSystem& cop
   // No pending change may refer to an inode whose number is now in use again.
   for (const NameChange& change : std::exchange(names_.all(), {})) change.apply(true);
   remount();
-}
-
-std::vector<std::string> SimFileSystem::files_below(const std::string& directory) const {
-  std::vector<std::string> paths;
-  if (const Node node = find(directory)) add_file_paths(*node, directory, paths);
-  return paths;
 }
 
 }  // namespace moldau::sim
