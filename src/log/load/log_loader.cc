@@ -54,6 +54,17 @@ bool has_epochs_of_records(const io::IoResult<std::string>& text, const LogManif
   return entries && std::ranges::equal(*entries | with_records, manifest.state.epochs | with_records);
 }
 
+// The last process may have been killed before it synced the new directory, and no flush would make up for that.
+io::IoStatus complete_creation(io::FileSystem& files, const std::string& directory,
+                               const std::set<std::string>& names) {
+  const std::string name(kPartitionMetadataFile);
+  if (!names.contains(name)) return {};
+  TRY_ASSIGN(const auto file, files.open(directory + "/" + name, io::OpenMode::kReadWrite));
+  TRY(file->sync());
+  TRY(files.sync_dir(directory));
+  return files.sync_dir(parent_directory(directory));
+}
+
 DirectoryFacts read_facts(const LogParts& log, const LogOpen& how, const ReplayedMark& replayed) {
   DirectoryFacts facts{.clean_shutdown = how.clean_shutdown,
                        .recovery_point = how.recovery_point,
@@ -123,7 +134,7 @@ io::IoStatus LogLoader::load_files() {
   TRY(find_segments());
   if (listed_.manifest().restart) TRY(complete_restart());
   if (found == ManifestFile::Found::kUnmarked && !how_.clean_shutdown && log_.segments.bytes() == 0)
-    TRY(complete_creation());
+    TRY(complete_creation(files_, how_.directory, names_));
 
   const DirectoryFacts facts = read_facts(log_, how_, replayed_);
   LogManifest manifest = listed_.manifest();
@@ -187,15 +198,6 @@ io::IoStatus LogLoader::complete_restart() {
   TRY(create_first_files(log_, state));
   TRY(list());
   return find_segments();
-}
-
-// The last process may have been killed before it synced the new directory, and no flush would make up for that.
-io::IoStatus LogLoader::complete_creation() {
-  if (!names_.contains(std::string(kPartitionMetadataFile))) return {};
-  TRY_ASSIGN(const auto file, files_.open(path(kPartitionMetadataFile), io::OpenMode::kReadWrite));
-  TRY(file->sync());
-  TRY(files_.sync_dir(how_.directory));
-  return files_.sync_dir(parent_directory(how_.directory));
 }
 
 io::IoStatus LogLoader::adopt_listed_epochs() {

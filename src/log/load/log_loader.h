@@ -39,7 +39,6 @@ class LogLoader {
   io::IoStatus find_segments();
   io::IoStatus remove_orphans();
   io::IoStatus complete_restart();
-  io::IoStatus complete_creation();
   io::IoResult<ImportedClues> read_clues(const Format3Files& older, Offset deleted_below);
   io::IoStatus apply_plan(const LogManifest& manifest, const ManifestMark& mark);
   io::IoStatus adopt_listed_epochs();

@@ -28,6 +28,13 @@ bool is_new_producer(const Log& log, ProducerId producer) {
   return !known || known->epoch == kNoProducerEpoch;
 }
 
+ports::AppendOutcome with_details_of(ProduceRefusal& refusal, ports::AppendOutcome outcome) {
+  if (refusal.before_log) outcome.log_start = Offset(-1);
+  for (auto& record : refusal.record_errors)
+    outcome.problems.push_back({record.batch_index, std::move(record.message)});
+  return outcome;
+}
+
 }  // namespace
 
 BundledAppend::BundledAppend(io::Lane& lane, ports::AppendRequest request, ports::AppendDone callback)
@@ -261,14 +268,8 @@ bool PartitionAppender::awaits_producer_state() {
 std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendCall& call,
                                                                    ProduceVerdict& verdict,
                                                                    OpenFiles open_files) {
-  if (!verdict) {
-    ProduceRefusal& refusal = verdict.error();
-    ports::AppendOutcome outcome = failed_append(std::move(refusal.error));
-    if (refusal.before_log) outcome.log_start = Offset(-1);
-    for (auto& record : refusal.record_errors)
-      outcome.problems.push_back({record.batch_index, std::move(record.message)});
-    return Written{.outcome = std::move(outcome)};
-  }
+  if (!verdict)
+    return Written{.outcome = with_details_of(verdict.error(), failed_append(verdict.error().error))};
   if (call.origin == AppendOrigin::kClient && verdict->producer_id.value >= 0 && awaits_producer_state())
     return Written{.outcome = failed_append(
                        {ErrorCode::kNotEnoughReplicas,
