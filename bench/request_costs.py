@@ -1,4 +1,5 @@
-"""Prints, as JSON, what one request, or creating or closing one log, costs a node in counts that need no clock. tests/system/test_request_costs.py has their limits.
+"""Prints, as JSON, what one request, or creating or closing one log, costs a node in counts that need no clock.
+tests/system/test_request_costs.py has their limits.
 
   request_costs.py FOLDER
 """

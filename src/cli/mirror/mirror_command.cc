@@ -60,9 +60,8 @@ void warn_about_topics(Session& session, const MirrorStatus& status) {
   for (const auto& [name, topic] : status.topics)
     if (!has_stopped(topic) && !selected.matches(name))
       session.warn(
-          fmt::format("topic {0} is outside of the filter, but is still copied. Keep it with `moldau mirror "
-                      "stop {1} {0}`, "
-                      "or drop it with `moldau topic delete {0}`",
+          fmt::format("topic {0} is outside of the filter, but is still copied. "
+                      "Keep it with `moldau mirror stop {1} {0}`, or drop it with `moldau topic delete {0}`",
                       name, status.name));
 }
 

@@ -179,10 +179,10 @@ class Promotion {
     return first;
   }
 
-  Result<ClusterFacts> read_again(Cluster& cluster, const MirrorStatus& stopped) {
+  static Result<ClusterFacts> read_again(Cluster& cluster,
+                                         const std::function<Result<ClusterFacts>()>& read) {
     for (Retry retry(cluster);;) {
-      auto facts = &cluster == &source_ ? read_source_facts(source_, session_.cluster, stopped)
-                                        : read_cluster_facts(cluster, stopped);
+      auto facts = read();
       if (facts) return facts;
       if (!retry.again(facts.error()))
         return fail(facts.error().code,
@@ -191,8 +191,10 @@ class Promotion {
   }
 
   Status check_afterwards(const MirrorStatus& stopped) {
-    TRY_ASSIGN(ClusterFacts after, read_again(source_, stopped));
-    TRY_ASSIGN(const ClusterFacts ours, read_again(session_.cluster, stopped));
+    const auto read_source = [&] { return read_source_facts(source_, session_.cluster, stopped); };
+    const auto read_ours = [&] { return read_cluster_facts(session_.cluster, stopped); };
+    TRY_ASSIGN(ClusterFacts after, read_again(source_, read_source));
+    TRY_ASSIGN(const ClusterFacts ours, read_again(session_.cluster, read_ours));
     for (const MirrorDifference& difference :
          compare_facts(stopped, options_.scope.topics.empty(), after, ours))
       session_.failed({ErrorCode::kPolicyViolation, difference.subject + ": " + difference.text});

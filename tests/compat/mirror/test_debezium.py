@@ -53,7 +53,8 @@ class Worker:
         self.process.wait_for_line("Finished starting connectors and tasks", 300)
 
     def add_connector(self, database):
-        config = {"connector.class": "io.debezium.connector.mariadb.MariaDbConnector", "database.hostname": "127.0.0.1", "database.port": database.port,
+        config = {"connector.class": "io.debezium.connector.mariadb.MariaDbConnector",
+                  "database.hostname": "127.0.0.1", "database.port": database.port,
                   "database.user": "root", "database.password": "", "database.server.id": 2, "database.include.list": "shop", "topic.prefix": "db",
                   "schema.history.internal.kafka.bootstrap.servers": "${env:BOOTSTRAP}", "schema.history.internal.kafka.topic": "history"}
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}/connectors/shop/config", json.dumps(config).encode(),

@@ -146,12 +146,17 @@ def test_the_lag_stays_known_under_a_quota_of_the_source(context):
     mirror.partition("t", high_watermark=1)
     moldau(source, "quota", "set", "--client-id", "moldau-mirror-old", "consumer_byte_rate=2000")
     end, deadline = 1, time.monotonic() + 25  # a connection counts as lost after 15 s
+
+    def knows_the_end():
+        seen = mirror.run("describe")
+        assert seen["topics"][0]["lag"] is not None
+        return seen["partitions"][0]["high_watermark"] + seen["partitions"][0]["lag"] == end
+
     while time.monotonic() < deadline:
         write(source, "t", bytes(40_000))
         end += 1
-        assert mirror.run("describe")["topics"][0]["lag"] is not None
-        time.sleep(0.5)
-    mirror.until(lambda seen: (p := seen["partitions"][0])["high_watermark"] + p["lag"] == end and "quota" in p["note"])
+        wait_until(knows_the_end, 30, "the lag includes the last record")
+    mirror.until(lambda seen: "quota" in seen["partitions"][0]["note"])
 
 
 def test_a_mirrored_topic_is_read_only(context):
