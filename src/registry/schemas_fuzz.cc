@@ -1,5 +1,6 @@
 // Any schema and any input give an error or a result, as one line of UTF-8. Avro and JSON results survive a round trip.
 // An input is a byte for the schema's type, the schema, a zero byte, and data that is both decoded and encoded.
+// The data is also compared with the schema, as its next version.
 // `schemas_fuzz --write-seeds FOLDER` writes valid inputs.
 #include <cstdlib>
 #include <fstream>
@@ -7,6 +8,7 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "registry/codec/json_text.h"
+#include "registry/compatibility.h"
 #include "registry/compile.h"
 
 using namespace moldau;
@@ -65,6 +67,14 @@ void check_payload(const Codec& codec, SchemaType type, std::string_view payload
     ASSERT(codec.decode(as_bytes(again->data)).value().data == text->data);
 }
 
+void check_comparison(const SchemaSource& older, const SchemaSource& newer) {
+  if (const Status valid = check_new_schema(newer); !valid) check_line(valid.error().message);
+  const auto findings = check_compatibility(newer, older, Compatibility::kFull);
+  if (!findings) return check_line(findings.error().message);
+  for (const auto severity : {Findings::Severity::kError, Findings::Severity::kWarning})
+    for (const std::string& line : findings->lines(severity)) check_line(line);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
@@ -72,7 +82,8 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   int count = 0;
   for (const auto& seed : kSeeds) {
     const auto codec = compile_schema({seed.type, {"", seed.schema}}).value();
-    for (const std::string& data : {std::string(seed.value), codec->encode(seed.value).value().data})
+    for (const std::string& data :
+         {std::string(seed.value), std::string(seed.schema), codec->encode(seed.value).value().data})
       std::ofstream(std::string((*argv)[2]) + "/seed" + std::to_string(count++))
           << static_cast<char>(seed.type) << seed.schema << '\0' << data;
   }
@@ -84,7 +95,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const size_t end = input.find('\0', 1);
   if (end == input.npos) return 0;
   const auto type = static_cast<SchemaType>(data[0] % 3);
-  const auto codec = compile_schema({type, {"", std::string(input.substr(1, end - 1))}});
+  const SchemaSource source{type, {"", std::string(input.substr(1, end - 1))}};
+  check_comparison(source, {type, {"", std::string(input.substr(end + 1))}});
+  const auto codec = compile_schema(source);
   if (!codec) {
     check_line(codec.error().message);
     return 0;

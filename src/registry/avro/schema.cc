@@ -76,10 +76,6 @@ Result<std::string> full_name(std::string_view name, std::string_view space) {
   return name.contains('.') || space.empty() ? std::string(name) : fmt::format("{}.{}", space, name);
 }
 
-std::string_view namespace_of(std::string_view name) {
-  return name.contains('.') ? name.substr(0, name.rfind('.')) : "";
-}
-
 std::unexpected<Error> lacks(const Type& type, std::string_view what) {
   return invalid_request(fmt::format("{} needs {}", quote(type.name), what));
 }
@@ -161,6 +157,7 @@ class SchemaParser {
     }
     type.kind = known->second;
     type.name = *name;
+    type.definition = &node;
     TRY(parse_attributes(type, node, space));
     set_logical_type(type, node);
     return &type;
@@ -207,6 +204,7 @@ class SchemaParser {
         return invalid_request(fmt::format("field {}: {}", quote(*name), parsed.error().message));
       type.members.back().name = *name;
       type.members.back().default_value = json::find(&field, "default");
+      type.members.back().aliases = json::find(&field, "aliases");
     }
     return {};
   }
@@ -239,6 +237,10 @@ class SchemaParser {
 };
 
 }  // namespace
+
+std::string_view namespace_of(std::string_view full_name) {
+  return full_name.contains('.') ? full_name.substr(0, full_name.rfind('.')) : "";
+}
 
 Shape Type::shape() const {
   if (logical != Logical::kNone) return logical == Logical::kDuration ? Shape::kObject : Shape::kString;

@@ -49,6 +49,7 @@ struct Member {
   std::string name;
   const Type* type = nullptr;
   const json::Value* default_value = nullptr;
+  const json::Value* aliases = nullptr;
   bool ambiguous = false;  // another branch of the union has the same shape
 };
 
@@ -58,11 +59,13 @@ struct Type {
   std::vector<Member> members;
   absl::flat_hash_map<std::string_view, size_t> positions;  // of members, by name
   size_t size = 0;                                          // of a fixed
+  const json::Value* definition = nullptr;                  // the JSON that it was parsed from
   Logical logical = Logical::kNone;
   int precision = 0;
   int scale = 0;  // the fraction digits of a decimal, or of a time's seconds
 
   Shape shape() const;
+  bool is_named() const { return kind == Kind::kRecord || kind == Kind::kEnum || kind == Kind::kFixed; }
   const Type& element() const { return *members.front().type; }
 };
 
@@ -71,6 +74,8 @@ struct Schema {
   std::deque<Type> types;
   const Type* root = nullptr;
 };
+
+std::string_view namespace_of(std::string_view full_name);
 
 Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source);
 

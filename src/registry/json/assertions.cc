@@ -9,6 +9,7 @@
 #include <set>
 
 #include "registry/codec/json_text.h"
+#include "registry/json/value_types.h"
 
 namespace moldau::registry::json_schema {
 namespace {
@@ -19,14 +20,6 @@ bool is_whole(long double number) {
 
 bool is_true(const json::Value* value) {
   return value && value->is_bool() && value->get_bool();
-}
-
-bool has_type(const json::Value& value, std::string_view type) {
-  if (value.is_number()) return type == "number" || (type == "integer" && is_whole(*number_of(&value)));
-  if (value.is_string()) return type == "string";
-  if (value.is_object()) return type == "object";
-  if (value.is_array()) return type == "array";
-  return type == (value.is_bool() ? "boolean" : "null");
 }
 
 // A double only approximates a fraction such as 0.01, so the quotient may be off by its rounding.
@@ -101,7 +94,7 @@ class Assertions {
   Status check_type(std::span<const json::Value> types) {
     TRY(traversal_.spend(types.size()));
     for (const json::Value& type : types)
-      if (has_type(value_, json::as_string(&type).value_or(""))) return {};
+      if ((type_of(value_) & types_named(json::as_string(&type).value_or(""))) != 0) return {};
     return traversal_.error(
         fmt::format("expected type {}, found {}", list_choices(types), describe_json(value_)));
   }

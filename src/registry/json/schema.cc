@@ -134,6 +134,7 @@ class Indexer {
     if (!place.node || !place.node->is_object() || !indexed_.insert(place.node).second) return {};
     if (indexed_.size() > kMaxSubschemas)
       return invalid_request(fmt::format("it has more than {} subschemas", kMaxSubschemas));
+    schema_.subschemas.push_back(place.node);
     TRY(identify(place));
     if (text_of(*place.node, "$ref")) unresolved_.push_back(place);
     return index_children(place);

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/json/json.h"
 #include "registry/codec/codec.h"
@@ -19,6 +20,7 @@ struct Reference {
 struct Schema {
   std::deque<json::Value> documents;                   // the root first
   std::map<const json::Value*, Reference> references;  // by the object that has the $ref
+  std::vector<const json::Value*> subschemas;          // all that are objects
 };
 
 Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source);

@@ -43,13 +43,13 @@ struct Instance {
 
 class Validator {
  public:
-  Validator(const Schema& schema, size_t input_bytes, bool assumes_match)
-      : schema_(schema), assumes_match_(assumes_match), traversal_(input_bytes, kMaxValidationDepth) {}
+  Validator(const Schema& schema, Traversal& traversal, bool assumes_match)
+      : schema_(schema), assumes_match_(assumes_match), traversal_(traversal) {}
 
-  const std::string& note() const { return traversal_.note(); }
+  bool has_assumed() const { return assumptions_ > 0; }
 
-  Status run(const Value& value) {
-    Status status = check_child({}, schema_.documents.front(), value);
+  Status run(const Value& node, const Value& value) {
+    Status status = check_child({}, node, value);
     TRY(traversal_.check_not_aborted());  // `not` and `anyOf` take any error for a mismatch
     return status;
   }
@@ -144,7 +144,7 @@ class Validator {
     if (!patterns_.contains(pattern) && pattern.size() <= kMaxPatternBytes) TRY(compile_pattern(pattern));
     if (!patterns_.contains(pattern) || !patterns_.at(pattern).ok()) {
       TRY(traversal_.spend_on_bytes(pattern.size()));
-      if (note().empty())
+      if (traversal_.note().empty())
         traversal_.add_note(
             fmt::format("the pattern {} was not checked: RE2 cannot compile it", quote(pattern)));
       ++assumptions_;
@@ -241,21 +241,35 @@ class Validator {
   const Schema& schema_;
   const bool assumes_match_;  // of a pattern that RE2 cannot compile
   size_t assumptions_ = 0;
-  Traversal traversal_;
+  Traversal& traversal_;
   std::map<std::string_view, RE2> patterns_;  // not in the schema: a cached one would hold their memory
 };
 
 }  // namespace
 
 Result<std::string> validate(const Schema& schema, const JsonDocument& document) {
-  Validator validator(schema, document.compact.size(), true);
-  const Status status = validator.run(document.value);
-  if (status) return validator.note();
-  if (validator.note().empty()) return std::unexpected(status.error());
+  const Value& root = schema.documents.front();
+  Traversal traversal(document.compact.size(), kMaxValidationDepth);
+  const Status status = Validator(schema, traversal, true).run(root, document.value);
+  if (status) return traversal.note();
+  if (traversal.note().empty()) return std::unexpected(status.error());
   // Under `not` or `if`, the assumed match may be the only fault. Otherwise both assumptions fail.
-  Validator opposite(schema, document.compact.size(), false);
-  if (opposite.run(document.value)) return validator.note();
+  Traversal opposite(document.compact.size(), kMaxValidationDepth);
+  if (Validator(schema, opposite, false).run(root, document.value)) return traversal.note();
   return std::unexpected(status.error());
+}
+
+const Value* first_refused(const Schema& schema, const Value& node, std::span<const Value* const> values,
+                           Traversal& traversal) {
+  Validator validator(schema, traversal, false);
+  for (const Value* value : values)
+    if (!validator.run(node, *value) || validator.has_assumed()) return value;
+  return nullptr;
+}
+
+bool surely_refuses(const Schema& schema, const Value& node, const Value& value, Traversal& traversal) {
+  Validator validator(schema, traversal, true);
+  return !validator.run(node, value) && !validator.has_assumed() && traversal.check_not_aborted();
 }
 
 }  // namespace moldau::registry::json_schema
