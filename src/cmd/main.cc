@@ -24,6 +24,7 @@
 #include "cmd/migrate_command.h"
 #include "cmd/recovery_commands.h"
 #include "cmd/restore_command.h"
+#include "cmd/schema_command.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
@@ -50,6 +51,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   std::vector<Subcommand> all;
   std::vector<cli::ClientCommand> clients(cli::all_commands().begin(), cli::all_commands().end());
   clients.push_back(cli::txn_command());
+  clients.push_back(cmd::schema_command());
   clients.push_back(cli::acl_command());
   clients.push_back(cli::user_command());
   clients.push_back(cmd::migrate_command());
@@ -93,7 +95,8 @@ const char* heading_of(std::string_view command) {
     return std::ranges::find(names, command) != names.end();
   };
   if (is_in({"start", "run", "playground", "storage"})) return "Run nodes";
-  if (is_in({"topic", "config", "group", "produce", "consume", "txn"})) return "Work with topics and records";
+  if (is_in({"topic", "config", "group", "produce", "consume", "txn", "schema"}))
+    return "Work with topics and records";
   if (is_in({"acl", "user", "quota"})) return "Control access";
   if (is_in({"context", "protocol", "completion", "version"})) return "Other commands";
   return "Operate a cluster";

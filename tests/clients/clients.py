@@ -88,6 +88,10 @@ def debezium_jars() -> pathlib.Path:
     return _jars(kafka.VERSION, "debezium", "debezium-pom.xml")
 
 
+def avro_verdicts() -> list[str]:
+    return ["java", "-cp", f"{_jars('1.12.2', 'avro', 'avro-pom.xml')}/*", str(HERE / "java" / "AvroVerdicts.java")]
+
+
 def mirror_maker_jars() -> pathlib.Path:
     return _jars("3.9.2", "mirror-maker", "mirror-maker-pom.xml")
 

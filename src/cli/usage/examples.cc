@@ -40,6 +40,11 @@ constexpr UsageExample kExamples[] = {
     {"config check", "Check a node's file before you restart the node",
      "moldau config check server.properties"},
 
+    {"schema check", "Check that consumers with a changed schema can read old records",
+     "moldau schema check order.avsc --against released/order.avsc"},
+    {"schema check", "Check that producers and consumers can be upgraded in any order",
+     "moldau schema check order.avsc --against released/order.avsc --compatibility full"},
+
     {"group describe", "Show a group's members, and its lag in each partition",
      "moldau group describe billing"},
     {"group describe", "Show the same for all groups", "moldau group describe"},

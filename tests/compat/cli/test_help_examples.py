@@ -19,6 +19,8 @@ HELP_WIDTH = 100
 PASSWORD = "a long password\n"
 FILES = {
     "cluster.yaml": "topics:\n  orders:\n    partitions: 3\n  invoices:\n    partitions: 2\n",
+    "order.avsc": '{"type":"record","name":"Order","fields":[{"name":"note","type":"string","default":""}]}',
+    "released/order.avsc": '{"type":"record","name":"Order","fields":[]}',
     "orders.txt": "pen\nink\n",
     "password.txt": PASSWORD,
     "test_orders.py": "import subprocess\ndef test_orders():\n    subprocess.run(['moldau', 'topic', 'describe', 'orders'], check=True)\n",
@@ -63,6 +65,7 @@ def cluster_of_the_examples(context: Context) -> Cluster:
 def test_every_example_of_the_help_screens_runs(context: Context, screens: list[Command], tmp_path: pathlib.Path) -> None:
     cluster = cluster_of_the_examples(context)
     for name, text in FILES.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
     shutil.copy(cluster.brokers[1].write_properties(), tmp_path / "server.properties")
     env = manual.environment(XDG_CONFIG_HOME=tmp_path / "config", MOLDAU_CONTEXT="examples")
