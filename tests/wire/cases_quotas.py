@@ -243,7 +243,8 @@ def quota_command_and_metrics(context):
     assert "can be set to 5" in moldau("set --user bob producer_byte_rate=5 --dry-run")
     moldau("set --default-client-id producer_byte_rate=10 request_percentage=99.5")
     moldau("set --user alice --client-id app producer_byte_rate=1e7")
-    moldau("set --default-ip connection_creation_rate=1000")
+    assert rows("set --default-ip connection_creation_rate=1000") == [(None, None, "<default>", "connection_creation_rate", "1000")]
+    assert rows("delete --default-ip --dry-run") == [(None, None, "<default>", "connection_creation_rate", None)]
     alice = ("alice", "app", None, "producer_byte_rate", "10000000")
     time_quota = (None, "<default>", None, "request_percentage", "99.5")
     assert len(rows("list")) == 4

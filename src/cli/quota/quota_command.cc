@@ -110,10 +110,15 @@ Status describe_quotas(Session& session, const QuotaOptions& options) {
 Status alter_quotas(Session& session, const QuotaOptions& options, const QuotaOperations& changes) {
   const std::string entity = entity_text(options.entity);
   TRY(change_quotas(session.cluster, {options.entity, changes, options.dry_run}, entity));
+  Table table = quota_table();
   for (const auto& change : changes) {
+    add_quota_row(table, options.entity, change.key, change.value);
+    if (change.remove) table.rows.back().back() = Cell();
+    if (session.format == Format::kJson) continue;
     session.out << fmt::format("{} of {} {} {}.\n", change.key, entity, options.dry_run ? "can be" : "is",
                                change.remove ? "deleted" : fmt::format("set to {}", change.value));
   }
+  if (session.format == Format::kJson) print(session.out, session.format, table);
   if (options.dry_run) session.note_dry_run();
   return {};
 }
