@@ -1,5 +1,6 @@
 #include "cmd/schema_command.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -36,7 +37,7 @@ struct SchemaVerdict {
 };
 
 Result<SchemaType> schema_type_of(const SchemaCheck& check) {
-  const fs::path extension = fs::path(check.file).extension();
+  const std::string extension = absl::AsciiStrToLower(fs::path(check.file).extension().string());
   const auto is = [&](std::string_view type, std::string_view usual) {
     return check.type.empty() ? extension == usual : check.type == type;
   };
@@ -168,7 +169,9 @@ void add_schema_actions(cli::CommandLine& line) {
       [check](cli::Format format, std::ostream& out, std::ostream& err) {
         return run_schema_check(*check, format, out, err);
       });
-  app.add_option("FILE", check->file, "the new schema")->required();
+  app.add_option("FILE", check->file, "the new schema")->required()->check([](const std::string& name) {
+    return std::string(name.empty() ? "must not be empty" : "");
+  });
   app.add_option("--against", check->older_files, "an older version of the schema; may be repeated")
       ->type_name("FILE")
       ->allow_extra_args(false);

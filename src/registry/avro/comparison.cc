@@ -1,5 +1,7 @@
 #include "registry/avro/comparison.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 

@@ -1,5 +1,6 @@
 #include "registry/codec/findings.h"
 
+#include <fmt/args.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -47,6 +48,14 @@ std::vector<std::string> Findings::lines(Severity severity) const {
 
 size_t Findings::count(Severity severity) const {
   return static_cast<size_t>(std::ranges::count(all_, severity, &Finding::severity));
+}
+
+std::string Roles::fill_in(std::string_view text, const std::vector<std::string>& values) const {
+  fmt::dynamic_format_arg_store<fmt::format_context> arguments;
+  for (const std::string& value : values) arguments.push_back(value);
+  arguments.push_back(fmt::arg("reader", reader));
+  arguments.push_back(fmt::arg("writer", writer));
+  return fmt::vformat(text, arguments);
 }
 
 }  // namespace moldau::registry

@@ -41,6 +41,9 @@ class Findings {
 struct Roles {
   std::string_view reader;
   std::string_view writer;
+
+  // Replaces {reader} and {writer} in `text`, and each {} with the next value.
+  std::string fill_in(std::string_view text, const std::vector<std::string>& values) const;
 };
 
 }  // namespace moldau::registry

@@ -1,8 +1,8 @@
 // PairWalk: compares the types of two schemas pair by pair. It ends for recursive types, and bounds time and memory.
 #pragma once
-#include <fmt/format.h>
-
+#include <concepts>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "registry/codec/findings.h"
@@ -37,7 +37,7 @@ class PairWalk {
   bool spend(size_t units) { return traversal_.spend(units).has_value(); }
   Traversal& traversal() { return traversal_; }
 
-  // `text` names the schemas as {reader} and {writer}.
+  // For `text`, see Roles::fill_in().
   Findings error(std::string_view text, const auto&... values) {
     return finding(Findings::Severity::kError, text, values...);
   }
@@ -61,12 +61,13 @@ class PairWalk {
     bool was_met_again = false;
   };
 
+  static std::string text_of(std::string_view text) { return std::string(text); }
+  static std::string text_of(std::integral auto number) { return std::to_string(number); }
   static Findings too_complex() { return {Findings::Severity::kError, std::string(kTooComplex)}; }
 
   Findings finding(Findings::Severity severity, std::string_view text, const auto&... values) {
     if (!spend(kUnitsPerFinding)) return too_complex();
-    return {severity, fmt::format(fmt::runtime(text), values..., fmt::arg("reader", roles_.reader),
-                                  fmt::arg("writer", roles_.writer))};
+    return {severity, roles_.fill_in(text, {text_of(values)...})};
   }
 
   // These pairs were compared while an outer pair counted as compatible, and that has turned out wrong.

@@ -1,5 +1,7 @@
 #include "registry/json/comparison.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <tuple>

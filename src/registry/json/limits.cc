@@ -16,19 +16,19 @@ using json::Value;
 
 struct LimitRule {
   Types types;
-  std::string_view keyword;
-  std::string_view exclusive_keyword;
   int sign;  // 1 for an upper limit, -1 for a lower one
+  std::string_view keyword;
+  std::string_view exclusive_keyword = {};
 };
 
-constexpr LimitRule kLimitRules[] = {{kNumbers, "minimum", "exclusiveMinimum", -1},
-                                     {kNumbers, "maximum", "exclusiveMaximum", 1},
-                                     {kStrings, "minLength", "", -1},
-                                     {kStrings, "maxLength", "", 1},
-                                     {kArrays, "minItems", "", -1},
-                                     {kArrays, "maxItems", "", 1},
-                                     {kObjects, "minProperties", "", -1},
-                                     {kObjects, "maxProperties", "", 1}};
+constexpr LimitRule kLimitRules[] = {{kNumbers, -1, "minimum", "exclusiveMinimum"},
+                                     {kNumbers, 1, "maximum", "exclusiveMaximum"},
+                                     {kStrings, -1, "minLength"},
+                                     {kStrings, 1, "maxLength"},
+                                     {kArrays, -1, "minItems"},
+                                     {kArrays, 1, "maxItems"},
+                                     {kObjects, -1, "minProperties"},
+                                     {kObjects, 1, "maxProperties"}};
 
 // An upper limit. A lower limit is one of the negated value, so that less is always stricter.
 struct Limit {

@@ -1,5 +1,7 @@
 #include "registry/protobuf/comparison.h"
 
+#include <fmt/format.h>
+
 #include "base/quote.h"
 #include "registry/codec/pair_walk.h"
 #include "registry/protobuf/file_set.h"
