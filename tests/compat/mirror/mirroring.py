@@ -5,6 +5,7 @@ import time
 from compat.transactions.transactional import PROPERTIES
 from harness import bodies, bodies_groups
 from harness.batches import batch, read_batches
+from harness.broker import MOLDAU
 from harness.certificates import write_properties
 from harness.commands import moldau
 from harness.topics import append
@@ -16,10 +17,10 @@ def sources(context):
     return {**PROPERTIES, "moldau.mirror.sources.dir": str(context.folder)}
 
 
-def node(context, folder, properties=None):
+def node(context, folder, properties=None, program=MOLDAU):
     """With a cluster id of its own."""
     broker = context.new_broker(sources(context) | (properties or {}), kind="moldau", folder=folder)
-    broker.formatted = False
+    broker.formatted, broker.program = False, program
     return broker.start()
 
 
