@@ -80,6 +80,7 @@ STEPS = [
     ("mirror create", "absent", 1, "absent.properties"),
     *((f"mirror {action}", "absent", 1, "absent does not exist")
       for action in ("start", "pause", "resume", "recover", "promote", "stop", "delete", "describe", "verify", "acls")),
+    ("mirror wait", "absent billing", 1, "absent does not exist"),
     ("export", "", 0, "orders"),
     ("apply", "{folder}/cluster.yaml --dry-run", 0, "topic new"),
     ("debug bundle", "", 0, "moldau_ready"),
