@@ -47,13 +47,23 @@ TEST(SchemaCompatibility, AnAvroFindingNamesThePathThroughUnionsAndArrays) {
       R"(field "items[].price": the old schema writes double, which the new schema cannot read as float)");
 }
 
-TEST(SchemaCompatibility, AChangedScaleIsAWarning) {
+TEST(SchemaCompatibility, AnAllowedChangeThatAltersValuesIsAWarning) {
   EXPECT_HAS(findings_on(kAvro, R"({"type":"bytes","logicalType":"decimal","precision":9,"scale":2})",
                          R"({"type":"bytes","logicalType":"decimal","precision":9,"scale":3})"),
              "warning: the old schema writes a decimal of scale 2");
   EXPECT_HAS(findings_on(kAvro, R"({"type":"long","logicalType":"timestamp-millis"})",
                          R"({"type":"long","logicalType":"timestamp-micros"})"),
-             "takes the same number for timestamp-micros");
+             "takes it for timestamp-micros");
+  EXPECT_HAS(findings_on(kAvro, R"({"type":"bytes","logicalType":"decimal","precision":9})", R"("bytes")"),
+             "takes it for bytes");
+  EXPECT_HAS(findings_on(kAvro, R"("long")", R"("float")"),
+             "warning: the old schema writes long, and not every");
+  EXPECT_HAS(findings_on(kProtobuf, message_with("enum E { A=0; B=1; } E e=1;"),
+                         message_with("enum E { A=0; C=1; B=2; } E e=1;")),
+             R"(warning: field "M.e": "B" is 1 in the old schema, but 2)");
+  EXPECT_HAS(
+      findings_on(kProtobuf, message_with("enum E { A=0; } E e=1;"), message_with("enum F { B=0; } F e=1;")),
+      "takes its numbers for");
 }
 
 TEST(SchemaCompatibility, ANewAvroSchemaNeedsValidNamesAndDefaults) {
@@ -75,7 +85,7 @@ TEST(SchemaCompatibility, ProtobufFieldsAreMatchedByNumber) {
             "");
   EXPECT_HAS(
       findings_on(kProtobuf, message_with("map<string,int32> a=1;"), message_with("map<string,string> a=1;")),
-      R"(field "M.a.value": the old schema writes int32 as number 2)");
+      R"(field "M.a.value": the old schema writes int32, which)");
   EXPECT_HAS(findings_on(kProtobuf, message_with("int32 a=1;"), message_with("int32 a=2;")),
              R"(warning: field "M.a": its number is 1 in the old schema, but 2 in the new schema)");
   EXPECT_EQ(findings_on(kProtobuf, message_with("message Inner {}"), message_with("")),
@@ -109,7 +119,19 @@ TEST(SchemaCompatibility, BranchesOfOneOfAreToldApartByTypeOrByAConstant) {
              "several branches");
 }
 
-TEST(SchemaCompatibility, TheExclusiveFlagOfDraft4IsALimit) {
+TEST(SchemaCompatibility, OnlyTheChangedPartOfAllOfIsReported) {
+  const auto with_size = [](std::string_view type) {
+    return fmt::format(R"({{"allOf":[{{"properties":{{"size":{{"type":"{}"}}}}}},{{"$ref":"#/$defs/base"}}],
+        "$defs":{{"base":{{"required":["id"],"properties":{{"id":{{"type":"string"}}}}}}}}}})",
+                       type);
+  };
+  EXPECT_EQ(findings_on(kJson, with_size("integer"), with_size("number")), "");
+  EXPECT_EQ(findings_on(kJson, with_size("number"), with_size("integer")),
+            R"(field "size": the old schema allows number, but the new schema allows only integer)");
+}
+
+TEST(SchemaCompatibility, LimitsAreComparedByTheirMeaning) {
+  EXPECT_EQ(findings_on(kJson, R"({"multipleOf":0.1})", R"({"multipleOf":0.01})"), "");
   EXPECT_EQ(findings_on(kJson, R"({"maximum":3,"exclusiveMaximum":true})", R"({"exclusiveMaximum":3})"), "");
   EXPECT_HAS(findings_on(kJson, R"({"maximum":3})", R"({"maximum":3,"exclusiveMaximum":true})"),
              "sets maximum 3");

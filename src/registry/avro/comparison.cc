@@ -37,8 +37,23 @@ std::string describe_type(const Type& type) {
 }
 
 std::string describe_logical_type(const Type& type) {
+  if (type.logical == Logical::kNone) return describe_type(type);
   if (type.logical == Logical::kDecimal) return fmt::format("a decimal of scale {}", type.scale);
   return std::string(json::as_string(json::find(type.definition, "logicalType")).value_or(""));
+}
+
+// Plain numbers often become timestamps with the same meaning. The bytes of a decimal mean nothing without their scale.
+bool changes_meaning(const Type& reader, const Type& writer) {
+  if (reader.logical == writer.logical) return reader.scale != writer.scale;
+  return (reader.logical != Logical::kNone && writer.logical != Logical::kNone) ||
+         reader.logical == Logical::kDecimal || writer.logical == Logical::kDecimal;
+}
+
+// Large integers are rounded, and bytes that are not UTF-8 are replaced.
+bool is_lossy_promotion(Kind writer, Kind reader) {
+  if (writer == Kind::kLong) return reader == Kind::kFloat || reader == Kind::kDouble;
+  return (writer == Kind::kInt && reader == Kind::kFloat) ||
+         (writer == Kind::kBytes && reader == Kind::kString);
 }
 
 class Comparison {
@@ -64,7 +79,7 @@ class Comparison {
     if (reader.kind != writer.kind && !is_promoted_to(writer.kind, reader.kind))
       return walk_.error("{writer} writes {}, which {reader} cannot read as {}", describe_type(writer),
                          describe_type(reader));
-    Findings findings = compare_logical_types(reader, writer);
+    Findings findings = compare_meanings(reader, writer);
     if (!names_match(reader, writer))
       findings.add(walk_.error("{writer} writes {}, but {reader} expects {} and has no alias for that name",
                                describe_type(writer), describe_type(reader)));
@@ -145,12 +160,13 @@ class Comparison {
   }
 
   // Resolution ignores logical types, so Java's verdict is "compatible" although 1.50 becomes 0.150.
-  Findings compare_logical_types(const Type& reader, const Type& writer) {
-    if (reader.logical == Logical::kNone || writer.logical == Logical::kNone) return {};
-    if (reader.logical == writer.logical && reader.scale == writer.scale) return {};
-    return walk_.warning(
-        "{writer} writes {}, and {reader} takes the same number for {}, so the value changes",
-        describe_logical_type(writer), describe_logical_type(reader));
+  Findings compare_meanings(const Type& reader, const Type& writer) {
+    if (changes_meaning(reader, writer))
+      return walk_.warning("{writer} writes {}, and {reader} takes it for {}, so the value changes",
+                           describe_logical_type(writer), describe_logical_type(reader));
+    if (!is_lossy_promotion(writer.kind, reader.kind)) return {};
+    return walk_.warning("{writer} writes {}, and not every such value fits into {} in {reader}", writer.name,
+                         reader.name);
   }
 
   PairWalk<std::pair<const Type*, const Type*>> walk_;

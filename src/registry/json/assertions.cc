@@ -22,14 +22,6 @@ bool is_true(const json::Value* value) {
   return value && value->is_bool() && value->get_bool();
 }
 
-// A double only approximates a fraction such as 0.01, so the quotient may be off by its rounding.
-bool is_multiple(long double number, long double divisor) {
-  if (is_whole(divisor)) return std::fmod(number, divisor) == 0;
-  const long double quotient = number / divisor;
-  return std::abs(quotient - std::round(quotient)) <=
-         std::abs(quotient) * std::numeric_limits<double>::epsilon();
-}
-
 // Equal values get equal keys: 1 equals 1.0, and the order of members does not matter.
 void append_key(std::string& key, const json::Value& value) {
   if (const auto number = number_of(&value)) {
@@ -167,6 +159,14 @@ Status check_required(const json::Value* names, const json::Value& object, Trave
     }));
   }
   return {};
+}
+
+// A double only approximates a fraction such as 0.01, so the quotient may be off by its rounding.
+bool is_multiple(long double number, long double divisor) {
+  if (is_whole(divisor)) return std::fmod(number, divisor) == 0;
+  const long double quotient = number / divisor;
+  return std::abs(quotient - std::round(quotient)) <=
+         std::abs(quotient) * std::numeric_limits<double>::epsilon();
 }
 
 std::optional<long double> number_of(const json::Value* value) {

@@ -102,22 +102,35 @@ class Comparison {
   // The writer's values are also valid for its $ref, for each part of its allOf, and for a branch of its anyOf and oneOf.
   // So it is enough that the reader accepts one of these.
   Findings try_parts_of_writer(const Value& reader, const Value& writer, Types types, Findings reasons) {
-    const auto is_enough = [&](Findings findings) {
-      const bool has_own_keywords = find(&writer, "type") || find(&writer, "properties");
-      if (findings.is_compatible() || !has_own_keywords) reasons = std::move(findings);
+    const auto is_enough = [&](Findings findings, bool explains_better) {
+      if (findings.is_compatible() || explains_better) reasons = std::move(findings);
       return reasons.is_compatible();
     };
+    const bool has_only_parts = !find(&writer, "type") && !find(&writer, "properties");
     if (const Value* target = target_of(writer_, writer);
-        target && is_enough(compare(reader, *target, types)))
+        target && is_enough(compare(reader, *target, types), has_only_parts))
       return reasons;
-    for (const Value& part : json::elements(find(&writer, "allOf")))
-      if (is_enough(compare(reader, part, types))) return reasons;
+    const auto parts = json::elements(find(&writer, "allOf"));
+    for (const Value& part : parts)
+      if (is_enough(compare(reader, part, types),
+                    (has_only_parts && parts.size() == 1) || shares_a_property(reader, part)))
+        return reasons;
     for (const Value* branches : {find(&writer, "anyOf"), find(&writer, "oneOf")}) {
       Findings findings;
       for (const Value& branch : json::elements(branches)) findings.add(compare(reader, branch, types));
-      if (branches && is_enough(std::move(findings))) break;
+      if (branches && is_enough(std::move(findings), has_only_parts)) break;
     }
     return reasons;
+  }
+
+  // With allOf as inheritance, every other part would only say that it lacks the reader's properties.
+  bool shares_a_property(const Value& reader, const Value& part) {
+    const Value* target = target_of(writer_, part);
+    const Value* written = find(target ? target : &part, "properties");
+    const auto read = members_of(find(&reader, "properties"));
+    return walk_.spend(read.size()) && std::ranges::any_of(read, [&](const auto& member) {
+             return find(written, member.key()) != nullptr;
+           });
   }
 
   // Each type may go to another branch, as with ["null", "string"].
@@ -138,7 +151,9 @@ class Comparison {
       if (!pair_.are_disjoint(branch, writer, types)) candidates.push_back(&branch);
     if (candidates.size() == 1) return compare(*candidates.front(), writer, types);
     if (candidates.size() > 1 && keyword == "oneOf")
-      return walk_.error("a value of {writer} may match several branches of oneOf in {reader}");
+      return walk_.error(
+          "a value of {writer} may match several branches of oneOf in {reader}; "
+          "tell them apart by a required property with a constant");
     for (const Value* branch : candidates)
       if (Findings findings = compare(*branch, writer, types); findings.is_compatible()) return findings;
     return walk_.error("{writer} allows {}, and no branch of {} in {reader} accepts all such values",
@@ -156,8 +171,9 @@ class Comparison {
       findings.add(walk_.error("{reader} sets {}, which {writer} does not ensure", limit));
     if (const Value* format = find(&reader, "format");
         format && !pair_.are_same(format, find(&writer, "format")))
-      findings.add(walk_.warning("only {reader} sets the format {}, which some validators check",
-                                 describe_json(*format)));
+      findings.add(
+          walk_.warning("the format {} of {reader} is not that of {writer}, and some validators check it",
+                        describe_json(*format)));
     if ((types & kArrays) != 0) findings.add(compare_items(Items(reader), Items(writer)));
     if ((types & kObjects) != 0) {
       findings.add(compare_required(reader, writer));

@@ -58,9 +58,9 @@ Limit limit_of(const Value& node, const LimitRule& rule, Types types) {
 bool keeps_multiples(const Value& reader, const Value& writer, Types types) {
   const auto divisor = number_of(find(&reader, "multipleOf"));
   if (!divisor || (types & kNumbers) == 0) return true;
-  if ((types & kNumbers) == kIntegers && std::fmod(1, *divisor) == 0) return true;
+  if ((types & kNumbers) == kIntegers && is_multiple(1, *divisor)) return true;
   const auto step = number_of(find(&writer, "multipleOf"));
-  return step && std::fmod(*step, *divisor) == 0;
+  return step && is_multiple(*step, *divisor);
 }
 
 bool has_unique_items(const Value& node) {

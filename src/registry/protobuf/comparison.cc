@@ -108,8 +108,12 @@ class Comparison {
                         named->number(), reader.number()));
     if (!writer) return findings;
     if (!have_same_encoding(reader, *writer)) {
-      findings.add(walk_.error("{writer} writes {} as number {}, which {reader} cannot read as {}",
-                               describe_field_type(*writer), reader.number(), describe_field_type(reader)));
+      const std::string other_name =
+          writer->name() == reader.name()
+              ? ""
+              : fmt::format(" in {} with the same field number", quote(writer->name()));
+      findings.add(walk_.error("{writer} writes {}, which {reader} cannot read as {}",
+                               describe_field_type(*writer) + other_name, describe_field_type(reader)));
       return findings;
     }
     findings.add(compare_labels(reader, *writer));
@@ -140,9 +144,16 @@ class Comparison {
   }
 
   Findings compare_enums(const Field& reader, const pb::EnumDescriptor& writer) {
+    if (reader.enum_type()->full_name() != writer.full_name())
+      return lose_values(reader, "{writer} writes the enum {}, and {reader} takes its numbers for {}",
+                         quote(writer.full_name()), describe_field_type(reader));
     Findings findings;
     for (int index = 0; index < writer.value_count() && walk_.spend(1); ++index) {
       const pb::EnumValueDescriptor& value = *writer.value(index);
+      if (const auto* named = reader.enum_type()->FindValueByName(value.name());
+          named && named->number() != value.number())
+        findings.add(walk_.warning("{} is {} in {writer}, but {} in {reader}, so the value changes",
+                                   quote(value.name()), value.number(), named->number()));
       if (!reader.enum_type()->FindValueByNumber(value.number()))
         findings.add(lose_values(reader, "{reader} has no name for {}, which is {} in {writer}",
                                  value.number(), quote(value.name())));
