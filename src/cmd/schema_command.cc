@@ -1,6 +1,5 @@
 #include "cmd/schema_command.h"
 
-#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -8,10 +7,12 @@
 #include <memory>
 #include <ostream>
 
+#include "base/ascii.h"
 #include "base/escape.h"
-#include "base/text_decoder.h"
 #include "cli/command_line.h"
+#include "cli/security/option_checks.h"
 #include "cmd/read_file.h"
+#include "registry/codec/schema_file.h"
 #include "registry/compatibility.h"
 #include "registry/protobuf/proto_files.h"
 
@@ -37,7 +38,7 @@ struct SchemaVerdict {
 };
 
 Result<SchemaType> schema_type_of(const SchemaCheck& check) {
-  const std::string extension = absl::AsciiStrToLower(fs::path(check.file).extension().string());
+  const std::string extension = lower_case(fs::path(check.file).extension().string());
   const auto is = [&](std::string_view type, std::string_view usual) {
     return check.type.empty() ? extension == usual : check.type == type;
   };
@@ -60,10 +61,7 @@ std::unexpected<Error> in_schema_file(const std::string& path, const Error& erro
 
 Result<std::string> read_schema_text(const std::string& path) {
   TRY_ASSIGN(const std::string bytes, read_file(path));
-  auto text = decode_text(bytes);
-  if (!text) return in_schema_file(path, text.error());
-  if (!text->contains('\n')) std::ranges::replace(*text, '\r', '\n');  // only LF ends a comment of Protobuf
-  return text;
+  return registry::decode_schema_file(path, bytes);
 }
 
 bool is_present(const fs::path& path) {
@@ -169,9 +167,7 @@ void add_schema_actions(cli::CommandLine& line) {
       [check](cli::Format format, std::ostream& out, std::ostream& err) {
         return run_schema_check(*check, format, out, err);
       });
-  app.add_option("FILE", check->file, "the new schema")->required()->check([](const std::string& name) {
-    return std::string(name.empty() ? "must not be empty" : "");
-  });
+  app.add_option("FILE", check->file, "the new schema")->required()->check(cli::refuse_empty_value);
   app.add_option("--against", check->older_files, "an older version of the schema; may be repeated")
       ->type_name("FILE")
       ->allow_extra_args(false);

@@ -17,10 +17,6 @@ bool is_promoted_to(Kind writer, Kind reader) {
   return Kind::kInt <= writer && writer < reader && reader <= Kind::kDouble;
 }
 
-std::string_view short_name(std::string_view full_name) {
-  return full_name.substr(full_name.rfind('.') + 1);
-}
-
 // An alias without a dot is in the namespace of the type that has it.
 bool is_alias_of(std::string_view alias, const Type& owner, std::string_view full_name) {
   if (!alias.contains('.'))

@@ -242,6 +242,10 @@ std::string_view namespace_of(std::string_view full_name) {
   return full_name.contains('.') ? full_name.substr(0, full_name.rfind('.')) : "";
 }
 
+std::string_view short_name(std::string_view full_name) {
+  return full_name.substr(full_name.rfind('.') + 1);
+}
+
 Shape Type::shape() const {
   if (logical != Logical::kNone) return logical == Logical::kDuration ? Shape::kObject : Shape::kString;
   switch (kind) {

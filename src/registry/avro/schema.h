@@ -76,6 +76,7 @@ struct Schema {
 };
 
 std::string_view namespace_of(std::string_view full_name);
+std::string_view short_name(std::string_view full_name);
 
 Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source);
 

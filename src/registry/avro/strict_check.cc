@@ -102,7 +102,7 @@ Status check_symbols(const Type& type) {
 }
 
 Status check_named_type(const Type& type, DefaultCheck& defaults) {
-  TRY(check_name(std::string_view(type.name).substr(type.name.rfind('.') + 1)));
+  TRY(check_name(short_name(type.name)));
   TRY(check_aliases(json::find(type.definition, "aliases")));
   if (type.kind == Kind::kEnum) return check_symbols(type);
   for (const Member& field : type.members)

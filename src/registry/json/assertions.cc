@@ -14,14 +14,6 @@
 namespace moldau::registry::json_schema {
 namespace {
 
-bool is_whole(long double number) {
-  return std::trunc(number) == number;
-}
-
-bool is_true(const json::Value* value) {
-  return value && value->is_bool() && value->get_bool();
-}
-
 // Equal values get equal keys: 1 equals 1.0, and the order of members does not matter.
 void append_key(std::string& key, const json::Value& value) {
   if (const auto number = number_of(&value)) {
@@ -159,6 +151,14 @@ Status check_required(const json::Value* names, const json::Value& object, Trave
     }));
   }
   return {};
+}
+
+bool is_whole(long double number) {
+  return std::trunc(number) == number;
+}
+
+bool is_true(const json::Value* value) {
+  return value && value->is_bool() && value->get_bool();
 }
 
 // A double only approximates a fraction such as 0.01, so the quotient may be off by its rounding.

@@ -36,17 +36,9 @@ const Value& or_anything(const Value* node) {
   return node ? *node : kAnything;
 }
 
-struct Items {
-  explicit Items(const Value& node) : rest(find(&node, "items")) {
-    const bool is_old_tuple = rest && rest->is_array();  // before 2020-12
-    prefix = json::elements(is_old_tuple ? rest : find(&node, "prefixItems"));
-    if (is_old_tuple) rest = find(&node, "additionalItems");
-  }
-  const Value& at(size_t index) const { return index < prefix.size() ? prefix[index] : or_anything(rest); }
-
-  std::span<const Value> prefix;
-  const Value* rest;
-};
+const Value& item_at(const Items& items, size_t index) {
+  return or_anything(items.at(index));
+}
 
 struct Members {
   explicit Members(const Value& node)
@@ -206,8 +198,8 @@ class Comparison {
     Findings findings;
     const size_t positions = std::max(reader.prefix.size(), writer.prefix.size());
     for (size_t index = 0; index < positions && walk_.spend(1); ++index)
-      findings.add(compare(reader.at(index), writer.at(index)), fmt::format("[{}]", index));
-    findings.add(compare(reader.at(positions), writer.at(positions)), "[]");
+      findings.add(compare(item_at(reader, index), item_at(writer, index)), fmt::format("[{}]", index));
+    findings.add(compare(item_at(reader, positions), item_at(writer, positions)), "[]");
     return findings;
   }
 

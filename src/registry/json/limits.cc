@@ -48,7 +48,7 @@ Limit limit_of(const Value& node, const LimitRule& rule, Types types) {
   if (is_count && rule.sign < 0) limit.value = 0;
   // In draft 4, the exclusive keyword is a flag on the other one.
   if (const auto number = number_of(find(&node, rule.keyword)))
-    limit = {rule.sign * *number, !exclusive || *exclusive != true, rule.keyword};
+    limit = {rule.sign * *number, !is_true(exclusive), rule.keyword};
   if (const auto number = number_of(exclusive); number && rule.sign * *number <= limit.value)
     limit = {rule.sign * *number, false, rule.exclusive_keyword};
   if ((types & rule.types) != kIntegers) return limit;
@@ -61,11 +61,6 @@ bool keeps_multiples(const Value& reader, const Value& writer, Types types) {
   if ((types & kNumbers) == kIntegers && is_multiple(1, *divisor)) return true;
   const auto step = number_of(find(&writer, "multipleOf"));
   return step && is_multiple(*step, *divisor);
-}
-
-bool has_unique_items(const Value& node) {
-  const Value* flag = find(&node, "uniqueItems");
-  return flag && *flag == true;
 }
 
 }  // namespace
@@ -81,7 +76,9 @@ std::vector<std::string> limits_not_kept(const Value& reader, const Value& write
     if (limit.is_stricter_than(limit_of(writer, rule, types))) add(limit.keyword);
   }
   if (!keeps_multiples(reader, writer, types)) add("multipleOf");
-  if ((types & kArrays) != 0 && has_unique_items(reader) && !has_unique_items(writer)) add("uniqueItems");
+  if ((types & kArrays) != 0 && is_true(find(&reader, "uniqueItems")) &&
+      !is_true(find(&writer, "uniqueItems")))
+    add("uniqueItems");
   return limits;
 }
 

@@ -185,6 +185,12 @@ Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source) {
   return schema;
 }
 
+Items::Items(const json::Value& node) : rest(json::find(&node, "items")) {
+  const bool is_old_tuple = rest && rest->is_array();  // before 2020-12
+  prefix = json::elements(is_old_tuple ? rest : json::find(&node, "prefixItems"));
+  if (is_old_tuple) rest = json::find(&node, "additionalItems");
+}
+
 std::span<const json::Object::value_type> members_of(const json::Value* object) {
   if (!object || !object->is_object()) return {};
   return {object->get_object().begin(), object->get_object().size()};

@@ -25,6 +25,16 @@ struct Schema {
 
 Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source);
 
+// The subschemas for the elements of an array, in the keywords of any draft.
+struct Items {
+  explicit Items(const json::Value& node);
+  // Null if the node has none for that element.
+  const json::Value* at(size_t index) const { return index < prefix.size() ? &prefix[index] : rest; }
+
+  std::span<const json::Value> prefix;
+  const json::Value* rest;
+};
+
 // Empty if it is null or not an object.
 std::span<const json::Object::value_type> members_of(const json::Value* object);
 

@@ -58,7 +58,7 @@ bool is_positive(const Value& value) {
 
 bool is_count(const Value& value) {
   const long double number = number_of(&value).value_or(-1);
-  return number >= 0 && std::trunc(number) == number;
+  return number >= 0 && is_whole(number);
 }
 
 bool is_type_name(const Value& value) {

@@ -167,12 +167,9 @@ class Validator {
 
   Status check_elements(const Value& node, Instance& instance) {
     TRY(check_contains(node, instance));
-    const Value* items = find(&node, "items");
-    const bool old_tuple = items && items->is_array();  // before 2020-12
-    const auto prefix = json::elements(old_tuple ? items : find(&node, "prefixItems"));
-    const Value* rest = old_tuple ? find(&node, "additionalItems") : items;
+    const Items items(node);
     for (size_t index = 0; index < instance.evaluated.size(); ++index) {
-      const Value* child = index < prefix.size() ? &prefix[index] : rest;
+      const Value* child = items.at(index);
       if (!child && !instance.evaluated[index]) child = find(&node, "unevaluatedItems");
       if (!child) continue;
       TRY(check_child(index, *child, instance.value.get_array()[index]));

@@ -1,7 +1,5 @@
 #include "registry/json/value_types.h"
 
-#include <cmath>
-
 #include "registry/json/assertions.h"
 
 namespace moldau::registry::json_schema {
@@ -25,7 +23,7 @@ Types types_named(std::string_view name) {
 }
 
 Types type_of(const json::Value& value) {
-  if (const auto number = number_of(&value)) return std::trunc(*number) == *number ? kIntegers : kFractions;
+  if (const auto number = number_of(&value)) return is_whole(*number) ? kIntegers : kFractions;
   if (value.is_string()) return kStrings;
   if (value.is_object()) return kObjects;
   if (value.is_array()) return kArrays;

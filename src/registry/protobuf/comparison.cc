@@ -133,14 +133,10 @@ class Comparison {
       const bool is_declared = message->file() == &writer_.root() && !writer.is_map();  // see add_declared()
       return is_declared ? Findings() : compare(*reader.message_type(), *message);
     }
-    Findings findings;
-    if (reader.enum_type() && writer.enum_type()) {
-      findings = compare_enums(reader, *writer.enum_type());
-    } else if (reader.type() != writer.type() && !holds_all_values(reader.type(), writer.type())) {
-      findings = lose_values(reader, "{writer} writes {}, and not every such value fits into {} in {reader}",
-                             describe_field_type(writer), describe_field_type(reader));
-    }
-    return findings;
+    if (reader.enum_type() && writer.enum_type()) return compare_enums(reader, *writer.enum_type());
+    if (reader.type() == writer.type() || holds_all_values(reader.type(), writer.type())) return {};
+    return lose_values(reader, "{writer} writes {}, and not every such value fits into {} in {reader}",
+                       describe_field_type(writer), describe_field_type(reader));
   }
 
   Findings compare_enums(const Field& reader, const pb::EnumDescriptor& writer) {

@@ -9,8 +9,8 @@
 
 #include "base/assert.h"
 #include "base/quote.h"
-#include "base/text_decoder.h"
 #include "config/suggestion.h"
+#include "registry/codec/schema_file.h"
 #include "registry/protobuf/proto_files.h"
 
 namespace moldau::registry {
@@ -29,10 +29,7 @@ Result<std::string> read_proto_file(const std::string& path) {
   std::string bytes(size, '\0');
   if (!std::ifstream(path, std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(size)))
     return invalid_request(fmt::format("{} cannot be read", path));
-  auto text = decode_text(bytes);
-  if (!text) return invalid_request(fmt::format("{}: {}", path, text.error().message));
-  if (!text->contains('\n')) std::ranges::replace(*text, '\r', '\n');  // only LF ends a comment
-  return text;
+  return decode_schema_file(path, bytes);
 }
 
 // Hidden directories hold copies, as in a volume of Kubernetes.
