@@ -8,8 +8,8 @@
 #include "object_store/open/amazon.h"
 #include "object_store/open/credential_chain.h"
 #include "security/sasl/driver/jvm_settings.h"
+#include "security/sasl/driver/layered_transport.h"
 #include "security/sasl/mechanisms/oauthbearer.h"
-#include "security/sasl/transport/sasl_transport.h"
 
 namespace moldau::client {
 namespace {
@@ -33,24 +33,12 @@ Result<config::Properties> jaas_options(const config::Properties& client, io::Fi
   return entries.empty() ? config::Properties() : entries.front().options;
 }
 
-class IamTransport final : public net::SaslTransport {
+class IamTransport final : public sasl::LayeredTransport {
  public:
   IamTransport(io::Runtime& runtime, io::Transport& below, CredentialSettings credentials)
-      : runtime_(runtime), below_(below), credentials_(std::move(credentials)) {}
-
-  io::IoResult<std::unique_ptr<io::Listener>> listen(const io::Endpoint& at, std::span<io::Lane* const> lanes,
-                                                     Accepted accepted) override {
-    return below_.listen(at, lanes, std::move(accepted));
-  }
-  void connect(io::Lane& lane, const io::Endpoint& to, Connected connected) override {
-    below_.connect(lane, to, std::move(connected));
-  }
-  std::vector<std::string> addresses_of(const std::string& host) override {
-    return below_.addresses_of(host);
-  }
+      : LayeredTransport(runtime, below), credentials_(std::move(credentials)) {}
 
   const std::string& mechanism() const override { return mechanism_; }
-  io::BlockingPool& pool() override { return runtime_.pool(); }
   void report_failure(std::string_view /*message*/) override {}  // the requests fail with it
 
   std::shared_ptr<void> start(io::Lane& lane, const io::Endpoint& server, Started started) override {
@@ -62,8 +50,8 @@ class IamTransport final : public net::SaslTransport {
       return nullptr;
     }
     auto chain = std::make_shared<CredentialChain>(
-        CredentialChain::Parts{runtime_, lane, pool(), object_store::transports_by_url(runtime_, nullptr, ""),
-                               false},
+        CredentialChain::Parts{runtime(), lane, pool(),
+                               object_store::transports_by_url(runtime(), nullptr, ""), false},
         settings);
     chain->get([&clock = lane.clock(), region = settings.region,
                 started = std::move(started)](const auto& keys) mutable {
@@ -75,8 +63,6 @@ class IamTransport final : public net::SaslTransport {
   }
 
  private:
-  io::Runtime& runtime_;
-  io::Transport& below_;
   const CredentialSettings credentials_;
   const std::string mechanism_{sasl::kOAuthBearer};
 };

@@ -8,11 +8,11 @@
 #include "base/text_decoder.h"
 #include "config/value.h"
 #include "security/sasl/driver/gssapi.h"
+#include "security/sasl/driver/layered_transport.h"
 #include "security/sasl/driver/nonce.h"
 #include "security/sasl/driver/url_reader.h"
 #include "security/sasl/mechanisms/oauthbearer.h"
 #include "security/sasl/mechanisms/plain.h"
-#include "security/sasl/transport/sasl_transport.h"
 
 namespace moldau::sasl {
 namespace {
@@ -45,31 +45,18 @@ Result<AccessToken> read_access_token(const TokenSource& source, const std::stri
   return token;
 }
 
-class LoginTransport final : public net::SaslTransport {
+class LoginTransport final : public LayeredTransport {
  public:
   LoginTransport(io::Runtime& runtime, io::Transport& below, LoginSettings settings,
                  std::unique_ptr<UrlReader> endpoint, bool logs_failures)
-      : runtime_(runtime),
-        below_(below),
+      : LayeredTransport(runtime, below),
         settings_(std::move(settings)),
         endpoint_(std::move(endpoint)),
         logs_failures_(logs_failures) {}
 
-  io::IoResult<std::unique_ptr<io::Listener>> listen(const io::Endpoint& at, std::span<io::Lane* const> lanes,
-                                                     Accepted accepted) override {
-    return below_.listen(at, lanes, std::move(accepted));
-  }
-  void connect(io::Lane& lane, const io::Endpoint& to, Connected connected) override {
-    below_.connect(lane, to, std::move(connected));
-  }
-  std::vector<std::string> addresses_of(const std::string& host) override {
-    return below_.addresses_of(host);
-  }
-
   const std::string& mechanism() const override { return settings_.mechanism; }
-  io::BlockingPool& pool() override { return runtime_.pool(); }
   void report_failure(std::string_view message) override {
-    if (logs_failures_) runtime_.logger().limited(io::Level::kError, "net", message);
+    if (logs_failures_) runtime().logger().limited(io::Level::kError, "net", message);
   }
 
   std::shared_ptr<void> start(io::Lane& lane, const io::Endpoint& server, Started started) override {
@@ -85,7 +72,7 @@ class LoginTransport final : public net::SaslTransport {
     }
     const auto& login = std::get<ScramLogin>(settings_.details);
     const auto scram = scram_mechanism_named(settings_.mechanism);
-    started(scram ? scram_client(*scram, login, make_nonce(runtime_.random()))
+    started(scram ? scram_client(*scram, login, make_nonce(runtime().random()))
                   : plain_client(login.user, login.password));
     return nullptr;
   }
@@ -97,7 +84,7 @@ class LoginTransport final : public net::SaslTransport {
       if (!token) return std::unexpected(token.error());
       return oauthbearer_client(*token, source.extensions);
     };
-    const WallMs now = runtime_.clock().wall_ms();
+    const WallMs now = runtime().clock().wall_ms();
     if (!endpoint_) {
       started(with_token(make_unsecured_jwt(source.unsecured, now)));
       return nullptr;
@@ -133,7 +120,7 @@ class LoginTransport final : public net::SaslTransport {
 
   // While the endpoint fails, the previous token serves until it expires.
   Result<std::string> newest_token(const TokenSource& source, const Result<std::string>& body) {
-    const WallMs now = runtime_.clock().wall_ms();
+    const WallMs now = runtime().clock().wall_ms();
     const auto fetched = body ? read_access_token(source, *body, now) : std::unexpected(body.error());
     if (fetched) {
       const std::scoped_lock lock(mutex_);
@@ -151,8 +138,6 @@ class LoginTransport final : public net::SaslTransport {
     return token_;
   }
 
-  io::Runtime& runtime_;
-  io::Transport& below_;
   const LoginSettings settings_;
   const std::unique_ptr<UrlReader> endpoint_;  // of tokens, or null
   const bool logs_failures_;
