@@ -46,6 +46,13 @@ def make_files(folder: pathlib.Path) -> None:
     os.close(descriptor)
 
 
+def write_to_each(port: int, topic: str, partitions: int) -> None:
+    records = batch([b"x"], int(time.time() * 1000))
+    response = call(port, "Produce", 9, {"acks": -1, "timeout_ms": 60000, "topic_data": [
+        {"name": topic, "partition_data": [{"index": index, "records": records} for index in range(partitions)]}]})
+    assert not any(part["error_code"] for part in response["responses"][0]["partition_responses"])
+
+
 def run_node(name: str, folder: pathlib.Path, slow_syncs: bool) -> dict[str, float]:
     subject = new_subject(name, folder)
     if slow_syncs:
@@ -53,10 +60,7 @@ def run_node(name: str, folder: pathlib.Path, slow_syncs: bool) -> dict[str, flo
     try:
         subject.start()
         values = {"create": seconds_of(lambda: subject.create("t", ALONE))}
-        records = batch([b"x"], int(time.time() * 1000))
-        response = call(subject.port, "Produce", 9, {"acks": -1, "timeout_ms": 60000, "topic_data": [
-            {"name": "t", "partition_data": [{"index": index, "records": records} for index in range(ALONE)]}]})
-        assert not any(part["error_code"] for part in response["responses"][0]["partition_responses"])
+        write_to_each(subject.port, "t", ALONE)
         values["stop"] = subject.broker.stop(within=WITHIN_SECS)
         subject.broker.start(within=WITHIN_SECS)
         subject.until_led("t", ALONE)

@@ -11,13 +11,11 @@ import re
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 
 from figures import loadgen
 from figures_backlog import age
-from harness.batches import batch
-from harness.client import call
+from figures_operations import write_to_each
 from meter import Counts, MeteredNode
 
 MOST_ATTEMPTS = 6
@@ -69,9 +67,7 @@ def log_costs(node: MeteredNode) -> dict[str, Counts]:
 
     subject = node.subject
     results = {"creation": per_log(lambda: subject.create("many", LOGS))}
-    records = batch([b"x"], int(time.time() * 1000))
-    call(subject.port, "Produce", 9, {"acks": -1, "timeout_ms": 60000, "topic_data": [
-        {"name": "many", "partition_data": [{"index": index, "records": records} for index in range(LOGS)]}]})
+    write_to_each(subject.port, "many", LOGS)
     results["stop"] = per_log(subject.broker.stop)
     subject.start()
     return results | {"idle stop": per_log(subject.broker.stop)}

@@ -29,6 +29,14 @@ class BrokerLifecycleTest : public testing::Test {
     r.should_shut_down = shut_down;
     return r;
   }
+  void start_until_unfenced() {
+    broker_.start(now_);
+    broker_.set_ready(now_);
+    poll();
+    broker_.on_registered(now_, BrokerEpoch(20));
+    poll();
+    broker_.on_heartbeat(now_, answer(true, false));
+  }
   static BrokerLifecycleOptions options() {
     BrokerLifecycleOptions o;
     o.id = BrokerId(4);
@@ -204,12 +212,7 @@ TEST_F(BrokerLifecycleTest, only_a_starting_broker_outlasts_a_late_registration_
 }
 
 TEST_F(BrokerLifecycleTest, S112_controlled_shutdown_asks_until_it_may_go) {
-  broker_.start(now_);
-  broker_.set_ready(now_);
-  poll();
-  broker_.on_registered(now_, BrokerEpoch(20));
-  poll();
-  broker_.on_heartbeat(now_, answer(true, false));
+  start_until_unfenced();
   broker_.begin_shutdown(now_);
   auto out = poll();
   ASSERT_TRUE(out.heartbeat);
@@ -229,12 +232,7 @@ TEST_F(BrokerLifecycleTest, S112_controlled_shutdown_asks_until_it_may_go) {
 }
 
 TEST_F(BrokerLifecycleTest, new_metadata_is_reported_promptly_while_another_broker_shuts_down) {
-  broker_.start(now_);
-  broker_.set_ready(now_);
-  poll();
-  broker_.on_registered(now_, BrokerEpoch(20));
-  poll();
-  broker_.on_heartbeat(now_, answer(true, false));
+  start_until_unfenced();
   now_ += milliseconds(100);
   EXPECT_FALSE(broker_.poll(now_, Offset(30)).heartbeat);
   broker_.set_peer_shutting_down(true);
