@@ -25,6 +25,7 @@ set(EXTERNAL_sim_s3 ${STATIC_crypto})
 set(EXTERNAL_object_store_s3 ${STATIC_pugixml} ${STATIC_crypto})
 set(EXTERNAL_registry_protobuf ${STATIC_protobuf})
 set(EXTERNAL_registry_json ${STATIC_re2})
+set(EXTERNAL_registry_store ${STATIC_crypto})
 set(EXTERNAL_cli_apply ${STATIC_yaml})
 set(EXTERNAL_http ${STATIC_boost_url})
 

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "api/admin/alter_configs.h"
+#include "api/admin/call_registry.h"
 #include "api/admin/client_quotas.h"
 #include "api/admin/delete_records.h"
 #include "api/admin/describe_configs.h"
@@ -138,6 +139,7 @@ constexpr auto broker_routes() {
       {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
       {ApiKey::kAlterMirror, handle_controller_command, kAltersCluster},
       {ApiKey::kDescribeMirror, handle_describe_mirror, kInHandler},
+      {ApiKey::kCallRegistry, handle_call_registry, kInHandler, true},
   });
 }
 

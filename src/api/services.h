@@ -35,6 +35,7 @@ class Collector;
 
 namespace moldau::ports {
 class MirrorsPort;
+class RegistryPort;
 class UnreadAgesPort;
 }  // namespace moldau::ports
 
@@ -112,6 +113,7 @@ struct Services {
   const std::atomic<bool>* is_cut_off = nullptr;  // its metadata may name the wrong leaders; null: never
   audit::AuditLog* audit = nullptr;               // null: moldau.audit.log is none
   ports::MirrorsPort* mirrors = nullptr;          // null: this node is no broker
+  ports::RegistryPort* registry = nullptr;        // likewise
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.
   ports::ControllerPort& controller_for(protocol::ListenerKind kind) {

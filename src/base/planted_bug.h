@@ -76,6 +76,7 @@ enum class PlantedBug : int {
   kWitnessExpectsNoLog = 133,           // B133 WORLD=scenario
   kObeysAnyTruncation = 134,            // B134 WORLD=scenario
   kTrustsOwnClock = 135,                // B135 WORLD=victim
+  kForgetsErasedSchemaId = 136,         // B136 WORLD=registry
 };
 
 #ifdef MOLDAU_PLANTED_BUGS

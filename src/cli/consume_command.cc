@@ -66,7 +66,7 @@ class RecordPrinter {
     RecordPrinter printer(session, options);
     TRY_ASSIGN(printer.text_, RecordText::parse(options.text, session.format, session.terminal));
     if (options.decode || options.schemas.is_set()) {
-      TRY_ASSIGN(printer.schemas_, open_schemas(session.schemas, options.schemas));
+      TRY_ASSIGN(printer.schemas_, open_schemas(session.schemas, session.cluster, options.schemas));
     }
     return printer;
   }

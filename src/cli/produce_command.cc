@@ -35,7 +35,7 @@ Result<RecordEncoder> open_encoder(Session& session, const SchemaOptions& option
   if (!options.key.is_set() && !options.value.is_set())
     return invalid_request(
         "name a schema with --value-subject, --value-schema-id or --value-message, or likewise for the key");
-  TRY_ASSIGN(OpenSchemas schemas, open_schemas(session.schemas, options));
+  TRY_ASSIGN(OpenSchemas schemas, open_schemas(session.schemas, session.cluster, options));
   return RecordEncoder(std::move(schemas.serde), std::move(schemas.key), std::move(schemas.value),
                        [&session, has_warned = false](std::string_view note) mutable {
                          if (!std::exchange(has_warned, true)) session.warn(std::string(note));

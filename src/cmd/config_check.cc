@@ -58,7 +58,7 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
     checked.errors = std::move(found.errors);
     if (const Status opened = check_tier_store(checked.options); !opened)
       checked.errors.push_back(escape_controls(opened.error().message));
-    if (const auto serde = open_console_serde(checked.options); !serde)
+    if (const auto serde = open_console_serde(checked.options, nullptr); !serde)
       checked.errors.push_back(escape_controls(serde.error().message));
     for (std::string& warning : found.warnings) checked.options.warnings.push_back(std::move(warning));
     for (std::string& warning : check_ignored_keys(checked.options, files))

@@ -15,6 +15,7 @@
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
+#include "cli/registry/schema_command.h"
 #include "cli/run/run_command.h"
 #include "cli/security/security_commands.h"
 #include "cli/shell/shell_commands.h"
@@ -24,7 +25,6 @@
 #include "cmd/migrate_command.h"
 #include "cmd/recovery_commands.h"
 #include "cmd/restore_command.h"
-#include "cmd/schema_command.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
@@ -51,7 +51,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   std::vector<Subcommand> all;
   std::vector<cli::ClientCommand> clients(cli::all_commands().begin(), cli::all_commands().end());
   clients.push_back(cli::txn_command());
-  clients.push_back(cmd::schema_command());
+  clients.push_back(cli::schema_command());
   clients.push_back(cli::acl_command());
   clients.push_back(cli::user_command());
   clients.push_back(cmd::migrate_command());

@@ -4,11 +4,14 @@
 
 #include <array>
 #include <climits>
+#include <future>
 
 #include "base/escape.h"
 #include "cmd/console_clients.h"
 #include "config/value.h"
 #include "console/routes.h"
+#include "metadata/schemas_topic.h"
+#include "ports/registry.h"
 #include "registry/records/record_serde.h"
 #include "security/authorizer/configuration.h"
 #include "server/options/security_options.h"
@@ -50,6 +53,18 @@ Result<console::ClusterView> cluster_view(const server::Node& node) {
   return console::ClusterView{std::move(image), std::move(target)};
 }
 
+// As the node itself: all users share the decoder's cache, and the console checks each user's right to a schema.
+http::ClientResult call_own_registry(ports::RegistryPort& registry, const http::ClientRequest& request) {
+  const auto promise = std::make_shared<std::promise<ports::RegistryReply>>();
+  std::future<ports::RegistryReply> future = promise->get_future();
+  registry.execute({request.method, request.target},
+                   [promise](Result<ports::RegistryReply> reply) { promise->set_value(*std::move(reply)); });
+  if (future.wait_for(request.timeout) != std::future_status::ready)
+    return std::unexpected(http::ClientError{http::ClientError::Kind::kTimeout});
+  ports::RegistryReply reply = future.get();
+  return http::Response{reply.status, {}, std::move(reply.body)};
+}
+
 }  // namespace
 
 NodeConsole::NodeConsole(io::Runtime& runtime, server::Node& node, std::shared_ptr<registry::Serde> serde)
@@ -59,7 +74,8 @@ NodeConsole::NodeConsole(io::Runtime& runtime, server::Node& node, std::shared_p
   node.serve_console(console_);
 }
 
-Result<std::shared_ptr<registry::Serde>> open_console_serde(server::NodeOptions& options) {
+Result<std::shared_ptr<registry::Serde>> open_console_serde(server::NodeOptions& options,
+                                                            const std::unique_ptr<server::Node>& node) {
   const std::string key = "moldau.console.proto.dir";
   TRY_ASSIGN(auto settings, registry::read_node_settings(options.given));
   std::vector<std::string> paths, warnings;
@@ -69,7 +85,16 @@ Result<std::shared_ptr<registry::Serde>> open_console_serde(server::NodeOptions&
   if (!protos) return invalid_config(key + ": " + escape_controls(protos.error().message));
   for (const std::string& warning : warnings)
     options.warnings.push_back(key + ": " + escape_controls(warning));
-  return registry::open_serde(std::move(settings), *std::move(protos));
+  if (!settings.urls.empty())
+    return registry::open_serde(std::move(settings), registry::open_connection, *std::move(protos));
+  const auto is_on = [&node] {
+    const auto image = node->image();
+    return image && is_registry_on(**image) && node->registry() != nullptr;
+  };
+  const auto connect = [&node](const registry::Settings& /*settings*/) -> Result<registry::Connection> {
+    return std::bind_front(call_own_registry, std::ref(*node->registry()));
+  };
+  return registry::open_serde(registry::built_in_settings(is_on), connect, *std::move(protos));
 }
 
 std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node,

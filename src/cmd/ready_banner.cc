@@ -16,14 +16,16 @@ namespace {
 
 using BannerRows = std::vector<std::pair<std::string_view, std::string>>;
 
+std::string url_of(const io::Endpoint& bound, server::SecurityProtocol protocol, std::string_view path) {
+  const std::string_view scheme = server::uses_tls(protocol) ? "https" : "http";
+  if (!bound.host.empty() && bound.host != "0.0.0.0" && bound.host != "::")
+    return fmt::format("{}://{}{}", scheme, bound.text(), path);
+  return fmt::format("{}://localhost:{}{} (listening on all addresses)", scheme, bound.port, path);
+}
+
 std::string admin_url(const server::Node& node, std::string_view path) {
   const auto admin = node.admin_bound();
-  if (!admin) return "off";
-  const std::string_view scheme =
-      server::uses_tls(server::admin_security(node.options()).protocol) ? "https" : "http";
-  if (!admin->host.empty() && admin->host != "0.0.0.0" && admin->host != "::")
-    return fmt::format("{}://{}{}", scheme, admin->text(), path);
-  return fmt::format("{}://localhost:{}{} (listening on all addresses)", scheme, admin->port, path);
+  return admin ? url_of(*admin, server::admin_security(node.options()).protocol, path) : "off";
 }
 
 // The first advertised listener, with the port that was bound if it asked for any.
@@ -62,6 +64,8 @@ BannerRows node_rows(const server::Node& node) {
                   {"metrics", admin_url(node, "/metrics")}};
   if (node.admin_bound() && options.boolean("moldau.console.enable"))
     rows.emplace_back("console", admin_url(node, "/"));
+  if (const auto registry = node.registry_bound())
+    rows.emplace_back("schemas", url_of(*registry, options.registry_listener->protocol, ""));
   return rows;
 }
 

@@ -94,12 +94,12 @@ int run_start(const StartCommand& command) {
   const io::LogStyle style{options->text(server::kLogFormatKey) == "json", options->node_id.value};
   options->version = kVersion;
   if (command.in_container) open_default_admin_port(*options);
-  const auto serde = open_console_serde(*options);
+  std::unique_ptr<server::Node> node;
+  const auto serde = open_console_serde(*options, node);
   if (!serde) return report_failure(style, serde.error().message);
 
   int exit_code = 0;
   bool was_running = false;
-  std::unique_ptr<server::Node> node;
   std::unique_ptr<io::PosixRuntime> runtime;
   const ServiceManager service_manager(std::getenv("NOTIFY_SOCKET"));
   const auto notify = [&](std::string_view state) {

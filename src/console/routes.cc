@@ -4,6 +4,7 @@
 #include "console/api/brokers/handlers.h"
 #include "console/api/handlers.h"
 #include "console/api/history/handlers.h"
+#include "console/api/schemas/handlers.h"
 
 namespace moldau::console {
 namespace {
@@ -60,6 +61,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/group/rebalances", get_rebalances},
     {"POST", "/group/offsets/preview", preview_offsets},
     {"PUT", "/group/offsets", commit_offsets, kRestricted},
+    {"GET", "/schemas", list_subjects},
+    {"GET", "/schema", get_subject},
+    {"GET", "/schema/version", get_subject_version},
     {"GET", "/transactions", list_transactions},
     {"GET", "/controller", get_controller},
     {"GET", "/controller/history", get_partition_history},

@@ -33,7 +33,7 @@ Status check(const std::string& name, int16_t level) {
 int16_t default_level(const SupportedFeature& feature, const MetadataVersion& version,
                       const ChosenLevels& earlier) {
   if (feature.name == kMetadataVersionFeature) return version.level;
-  if (feature.name == kMirrorFeature) return 0;
+  if (feature.name == kMirrorFeature || feature.name == kRegistryFeature) return 0;
   // Not at Kafka's levels, where Kafka's nodes must be able to join.
   if (feature.name == kQuorumAcksFeature)
     return version.level == kMoldauMetadataVersion ? earlier.find(kEligibleLeaderReplicasFeature)->second

@@ -50,6 +50,7 @@ constexpr SupportedFeature kSupportedFeatures[] = {
     {kKraftFeature, 0, 1},
     {kMirrorFeature, 0, 1},
     {kQuorumAcksFeature, 0, 1},
+    {kRegistryFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},
     {kTransactionFeature, 0, 2},
@@ -63,6 +64,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kMirrorFeature, 0, 1},
     {kMoldauFeature, 0, kMoldauVersionWithHeaderSums},
     {kQuorumAcksFeature, 0, 1},
+    {kRegistryFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},
     {kTransactionFeature, 0, 2},
@@ -118,7 +120,7 @@ bool is_feature(std::string_view name) {
                                          kGroupFeature,           kKraftFeature,
                                          kShareFeature,           kStreamsFeature,
                                          kTransactionFeature,     kQuorumAcksFeature,
-                                         kMirrorFeature};
+                                         kMirrorFeature,          kRegistryFeature};
   return std::ranges::find(kNames, name) != std::end(kNames);
 }
 

@@ -23,6 +23,8 @@ inline constexpr std::string_view kMirrorFeature = "moldau.mirror.version";  // 
 // a node registers with Kafka's levels of metadata.version and with this.
 inline constexpr std::string_view kMoldauFeature = "moldau.version";
 inline constexpr std::string_view kQuorumAcksFeature = "quorum.acks.version";  // Kafka's nodes lack it
+// At level 1, the brokers' schema registry owns the topic _schemas (metadata/schemas_topic.h).
+inline constexpr std::string_view kRegistryFeature = "moldau.registry.version";
 inline constexpr std::string_view kShareFeature = "share.version";
 inline constexpr std::string_view kStreamsFeature = "streams.version";
 inline constexpr std::string_view kTransactionFeature = "transaction.version";

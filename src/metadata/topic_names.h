@@ -13,6 +13,8 @@ inline constexpr std::string_view kTransactionStateTopic = "__transaction_state"
 inline constexpr std::string_view kShareGroupStateTopic = "__share_group_state";
 // Not an internal topic: as in Kafka, brokers write it as ordinary producers.
 inline constexpr std::string_view kRemoteLogMetadataTopic = "__remote_log_metadata";
+// Not an internal topic either: an external schema registry may write it, until the built-in one takes it over.
+inline constexpr std::string_view kSchemasTopic = "_schemas";
 
 // The topic configuration that marks an unfinished restore (metadata/backup/topic_restore.h).
 inline constexpr std::string_view kRestoringKey = "moldau.restoring";

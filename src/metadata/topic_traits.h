@@ -27,6 +27,7 @@ inline constexpr TopicTraits kSystemTopics[] = {
      .always_synced = true,
      .never_expires = true,
      .frees_space = true},
+    {.name = kSchemasTopic, .is_system = true},
 };
 
 constexpr TopicTraits topic_traits(std::string_view name) {

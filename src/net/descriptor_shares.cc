@@ -24,7 +24,8 @@ DescriptorShares DescriptorShares::of(const Node& node) {
   left -= std::min(left / 2, kOwnFiles + kOwnPerLane * static_cast<int64_t>(node.lanes) + left / 16);
   shares.admin = std::clamp(left / 16, kMinShare, kMaxAdmin);
   shares.response_files = node.is_broker ? std::max(left / 8, kMinShare) : 0;
-  left -= shares.admin + shares.response_files;
+  shares.registry = node.has_registry ? std::clamp(left / 5, kMinShare, kMaxRegistryConnections) : 0;
+  left -= shares.admin + shares.response_files + shares.registry;
   // Each other node of the cluster has about seven connections to the active controller.
   int64_t of_controller = node.is_controller ? left : 0;
   if (node.is_broker) of_controller = std::min(of_controller / 3, 24 + of_controller / 4);

@@ -7,6 +7,7 @@
 namespace moldau::net {
 
 inline constexpr int64_t kUnlimitedDescriptors = int64_t{1} << 40;
+inline constexpr int64_t kMaxRegistryConnections = 4096;
 
 struct SocketShare {                            // for accepted connections
   int64_t descriptors = kUnlimitedDescriptors;  // clients may use these
@@ -16,6 +17,7 @@ struct SocketShare {                            // for accepted connections
 struct DescriptorShares {
   int64_t response_files = kUnlimitedDescriptors;  // segment files that unsent fetch responses keep open
   int64_t admin = kUnlimitedDescriptors;           // connections to the admin port
+  int64_t registry = kMaxRegistryConnections;      // to the schema registry
   SocketShare broker, controller;
 
   struct Node {
@@ -24,6 +26,7 @@ struct DescriptorShares {
     size_t lanes = 1;
     bool is_broker = true;
     bool is_controller = true;
+    bool has_registry = false;  // its listener
   };
   static DescriptorShares of(const Node& node);
 };

@@ -33,9 +33,11 @@ struct ApiInfo {
 
 // Kafka's, by key, without gaps.
 std::span<const ApiInfo> all_apis();
-// Moldau's. ApiVersions leaves them out, so that no client meets an unknown key. A node that supports kOwnApisFeature has them.
+// Moldau's. ApiVersions leaves them out, so that no client meets an unknown key. A node that supports an API's feature has it.
 std::span<const ApiInfo> own_apis();
-inline constexpr std::string_view kOwnApisFeature = "moldau.mirror.version";
+inline std::string_view feature_of_own_api(ApiKey key) {
+  return key == ApiKey::kCallRegistry ? "moldau.registry.version" : "moldau.mirror.version";
+}
 inline bool is_own_api(ApiKey key) {
   return key >= own_apis().front().key;
 }

@@ -1,5 +1,7 @@
 #include "registry/compatibility.h"
 
+#include <algorithm>
+
 #include "registry/avro/comparison.h"
 #include "registry/avro/strict_check.h"
 #include "registry/json/comparison.h"
@@ -28,6 +30,16 @@ Result<Findings> compare_sources(const SchemaSource& reader, const SchemaSource&
 }
 
 }  // namespace
+
+Compatibility direction_of(std::string_view level) {
+  if (level.starts_with("BACKWARD")) return Compatibility::kBackward;
+  return level.starts_with("FORWARD") ? Compatibility::kForward : Compatibility::kFull;
+}
+
+size_t versions_to_compare(std::string_view level, size_t versions) {
+  if (level == "NONE") return 0;
+  return level.ends_with("_TRANSITIVE") ? versions : std::min<size_t>(versions, 1);
+}
 
 Status check_new_schema(const SchemaSource& source) {
   TRY(check_source_size(source));

@@ -483,6 +483,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     share_coordinator_->apply(change);
     share_state_->apply(change);
     transactions_->apply(change);
+    events_.on_applied(change);
     groups_->apply(change, [this, image = change.image, done = std::move(done)]() mutable {
       done();
       if (!std::exchange(ready_, true)) get_ready(*image);

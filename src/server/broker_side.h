@@ -61,7 +61,8 @@ class BrokerSide final : public ImageSubscriber {
     std::function<void()> on_running;
     std::function<void()> on_may_stop;  // after begin_shutdown(): nobody needs this broker any more
     std::function<void(const Error&)> on_failed;
-    std::function<void(BrokerId)> on_leader_lost;  // by a replica fetcher, on its lane
+    std::function<void(BrokerId)> on_leader_lost;        // by a replica fetcher, on its lane
+    std::function<void(const ImageChange&)> on_applied;  // the partitions follow this image now
   };
 
   BrokerSide(Parts parts, Events events);

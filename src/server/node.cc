@@ -35,6 +35,7 @@
 #include "server/make_services.h"
 #include "server/node_configs.h"
 #include "server/own_quorum.h"
+#include "server/registry_side.h"
 #include "server/storage.h"
 #include "telemetry/driver/collector.h"
 
@@ -73,9 +74,9 @@ class Node::Core : public ImageSubscriber,
         home_(runtime.control_lane()),
         options_(std::move(options)),
         open_files_(open_files),
-        descriptors_(
-            net::DescriptorShares::of({options_.descriptor_limit, open_files, runtime.all_lanes().size(),
-                                       options_.is_broker, options_.is_controller})),
+        descriptors_(net::DescriptorShares::of(
+            {options_.descriptor_limit, open_files, runtime.all_lanes().size(), options_.is_broker,
+             options_.is_controller, options_.registry_listener.has_value()})),
         events_(std::move(events)),
         security_(runtime, options_),
         clients_(runtime, options_, descriptors_),
@@ -89,6 +90,7 @@ class Node::Core : public ImageSubscriber,
   std::optional<io::Endpoint> admin_bound() const { return admin_.bound(); }
   audit::AuditLog* audit_log() { return audit_.get(); }
   AdminSide& admin_side() { return admin_; }
+  RegistrySide* registry_side() { return registry_.get(); }
   std::string metadata_version() const {
     if (!follower_) return {};
     const ClusterImage& image = follower_->images().current(home_);
@@ -155,6 +157,7 @@ class Node::Core : public ImageSubscriber,
   std::unique_ptr<NodeConfigs> configs_;
   std::unique_ptr<OwnQuorum> quorum_;
   std::unique_ptr<api::Authorization> authorization_;  // null: there is no authorizer
+  std::unique_ptr<RegistrySide> registry_;             // null: the node is only a controller
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<admin::StorageService> storage_service_;
   std::unique_ptr<admin::NodeReports> reports_;
@@ -335,6 +338,7 @@ void Node::Core::build_broker() {
   BrokerSide::Events events;
   events.on_running = [this] {
     clients_.open_brokers();
+    registry_->open();
     running();
   };
   events.on_may_stop = [this] { shut_down(); };
@@ -343,10 +347,16 @@ void Node::Core::build_broker() {
     for (io::Lane* lane : runtime_.lanes())
       lane->run([this, lane, leader] { api::note_lost_leader(*services_, *lane, leader); });
   };
+  events.on_applied = [this](const ImageChange& change) { registry_->apply(change); };
   broker_ = std::make_unique<BrokerSide>(
       BrokerSide::Parts{runtime_, options_, disks_, *storage_, *follower_, controllers_->active(),
                         clients_.bound(), open_files_, *broker_peers_},
       std::move(events));
+  registry_ = std::make_unique<RegistrySide>(
+      RegistrySide::Parts{process_runtime_, options_, security_, broker_->partitions(), follower_->images(),
+                          *broker_peers_, controllers_->active(), authorization_.get(), audit_.get(),
+                          static_cast<size_t>(descriptors_.registry)},
+      [this](const Error& error) { fail(error); });
   broker_->attach(*storage_->raft);
 }
 
@@ -417,6 +427,8 @@ void Node::Core::serve_controllers() {
     services_->is_cut_off = &broker_->is_cut_off();
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
     storage_service_->report_queues([this] { return broker_->shares().stalled_queues(); });
+    services_->registry = &registry_->port();
+    storage_service_->report_registry([this] { return registry_->problems(); });
     services_->mirrors = &broker_->mirrors();
     storage_service_->report_mirrors([this] { return broker_->mirrors().problems(); });
     storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });
@@ -526,6 +538,7 @@ void Node::Core::close_clients() {
   admin_.stop([this] {
     if (reports_) reports_->stop();
     if (storage_service_) storage_service_->stop();
+    if (registry_) registry_->close();
     security_.close();
     clients_.close([this] { audit_ ? audit_->close([this] { close_logs(); }) : close_logs(); });
   });
@@ -592,6 +605,12 @@ std::vector<io::Endpoint> Node::bound() const {
 }
 std::optional<io::Endpoint> Node::admin_bound() const {
   return core_->admin_bound();
+}
+std::optional<io::Endpoint> Node::registry_bound() const {
+  return core_->registry_side() ? core_->registry_side()->bound() : std::nullopt;
+}
+ports::RegistryPort* Node::registry() {
+  return core_->registry_side() ? &core_->registry_side()->port() : nullptr;
 }
 NodeInside Node::inside() const {
   return core_->inside();

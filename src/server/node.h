@@ -26,6 +26,10 @@ namespace moldau::http {
 class Handler;
 }
 
+namespace moldau::ports {
+class RegistryPort;
+}
+
 namespace moldau::audit {
 class AuditLog;
 }
@@ -70,6 +74,9 @@ class Node {
   std::optional<io::Endpoint> admin_bound() const;  // none: there is no admin port
   // While the node starts or stops, the error says what it waits for.
   Result<std::shared_ptr<const ClusterImage>> image() const;
+  std::optional<io::Endpoint> registry_bound() const;
+  // Any thread may use it once image() has succeeded. Null: the node is no broker.
+  ports::RegistryPort* registry();
   NodeInside inside() const;
 
  private:

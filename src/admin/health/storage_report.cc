@@ -88,6 +88,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("stuck_dead_letters", report.stuck_dead_letters);
   member("stalled_mirrors", report.stalled_mirrors);
   member("stalled_queues", report.stalled_queues);
+  member("registry_problems", report.registry_problems);
   member("stuck_replicas", report.stuck_replicas);
   member("cleanup_paused", report.cleanup_paused);
   member("scrub", report.scrub);

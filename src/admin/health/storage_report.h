@@ -89,12 +89,13 @@ struct StorageReport {
   TierReport tier = {};
   std::vector<std::string> stuck_replicas = {};  // messages
   std::vector<ReportedHold> holds = {};
-  std::vector<ReportedDamage> remote_damage = {};  // `file` is the key of an object
-  std::string stall = {};                          // a message, if a disk does not respond
-  std::vector<ReportedDegradation> degraded = {};  // only from the active controller
-  std::vector<int32_t> older_controllers = {};     // registered ones that settle no conflicts
-  std::vector<std::string> stalled_queues = {};    // messages
-  std::vector<std::string> stalled_mirrors = {};   // messages
+  std::vector<ReportedDamage> remote_damage = {};   // `file` is the key of an object
+  std::string stall = {};                           // a message, if a disk does not respond
+  std::vector<ReportedDegradation> degraded = {};   // only from the active controller
+  std::vector<int32_t> older_controllers = {};      // registered ones that settle no conflicts
+  std::vector<std::string> stalled_queues = {};     // messages
+  std::vector<std::string> stalled_mirrors = {};    // messages
+  std::vector<std::string> registry_problems = {};  // messages
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

@@ -215,15 +215,15 @@ Verdict judge_health(const ClusterState& state) {
   add_partitions(verdict, state, kHealthFaults, health_fault);
   add_damage(verdict, state);
   add_full_disks(verdict, state);
-  for (const auto& [node, report] : state.storage)
-    for (const std::string& message : report.stuck_dead_letters)
-      verdict.reasons.push_back({"stuck_dead_letters", fmt::format("broker {}: {}", node, message)});
-  for (const auto& [node, report] : state.storage)
-    for (const std::string& message : report.stalled_mirrors)
-      verdict.reasons.push_back({"stalled_mirror", fmt::format("broker {}: {}", node, message)});
-  for (const auto& [node, report] : state.storage)
-    for (const std::string& message : report.stalled_queues)
-      verdict.reasons.push_back({"stalled_queue", fmt::format("broker {}: {}", node, message)});
+  const auto add_messages = [&](const char* code, std::vector<std::string> StorageReport::*messages) {
+    for (const auto& [node, report] : state.storage)
+      for (const std::string& message : report.*messages)
+        verdict.reasons.push_back({code, fmt::format("broker {}: {}", node, message)});
+  };
+  add_messages("stuck_dead_letters", &StorageReport::stuck_dead_letters);
+  add_messages("stalled_mirror", &StorageReport::stalled_mirrors);
+  add_messages("stalled_queue", &StorageReport::stalled_queues);
+  add_messages("schema_registry", &StorageReport::registry_problems);
   for (const auto& [node, report] : state.storage)
     for (const TierProblem& problem : report.tier.problems)
       verdict.reasons.push_back({problem.kind == kDamagedObject ? kDamagedObject : kTierFailure,

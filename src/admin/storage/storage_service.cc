@@ -254,6 +254,7 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     if (stuck_dead_letters_) report.stuck_dead_letters = stuck_dead_letters_();
     if (stalled_mirrors_) report.stalled_mirrors = stalled_mirrors_();
     if (stalled_queues_) report.stalled_queues = stalled_queues_();
+    if (registry_problems_) report.registry_problems = registry_problems_();
     if (stuck_replicas_) report.stuck_replicas = stuck_replicas_();
     report.cleanup_paused = parts_.partitions && cleanup_paused_;
     if (disks_)

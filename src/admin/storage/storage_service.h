@@ -44,6 +44,7 @@ class StorageService final : public ports::StoragePort {
   using Messages = std::function<std::vector<std::string>()>;
   void report_dead_letters(Messages stuck) { stuck_dead_letters_ = std::move(stuck); }
   void report_queues(Messages stalled) { stalled_queues_ = std::move(stalled); }
+  void report_registry(Messages problems) { registry_problems_ = std::move(problems); }
   void report_mirrors(Messages stalled) { stalled_mirrors_ = std::move(stalled); }
   void report_replicas(Messages stuck) { stuck_replicas_ = std::move(stuck); }
   void report_tier(ports::TierSampler sampler) { tier_ = std::move(sampler); }
@@ -78,7 +79,7 @@ class StorageService final : public ports::StoragePort {
   Disks disks_;
   std::function<std::string()> stall_;
   Degraded degraded_;
-  Messages stuck_dead_letters_, stalled_queues_, stalled_mirrors_, stuck_replicas_;
+  Messages stuck_dead_letters_, stalled_queues_, stalled_mirrors_, stuck_replicas_, registry_problems_;
   ports::TierSampler tier_;
   std::optional<Error> unavailable_;
   std::map<uint64_t, Done> requests_;

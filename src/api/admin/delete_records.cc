@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/services.h"
+#include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/delete_records.h"
 
@@ -55,7 +56,8 @@ void handle_delete_records(Services& services, Call call) {
     const TopicImage* topic = image.topic(where.first);
     if (!topic || !topic->partition(PartitionId(where.second))) {
       wish.answer.error = ErrorCode::kUnknownTopicOrPartition;
-    } else if (is_internal_topic(where.first) || where.first == kRemoteLogMetadataTopic) {
+    } else if (is_internal_topic(where.first) || where.first == kRemoteLogMetadataTopic ||
+               is_owned_by_registry(image, where.first)) {
       wish.answer.error = ErrorCode::kInvalidTopicException;
     } else {
       queries.push_back({{topic->id, PartitionId(where.second)}, wish.offset, request->timeout_ms});

@@ -13,6 +13,7 @@
 #include "api/data/requested_acks.h"
 #include "api/services.h"
 #include "base/arena.h"
+#include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/produce.h"
 #include "record/batch_header.h"
@@ -86,6 +87,8 @@ Status check(const ClusterImage& image, const TopicImage* topic, int32_t index, 
   TRY(acks.check(image, *topic, *partition));
   if (is_internal_topic(topic->name) && call.client_id() != kAdminClient)
     return fail(ErrorCode::kInvalidTopicException);
+  if (is_owned_by_registry(image, topic->name))
+    return fail(ErrorCode::kInvalidTopicException, std::string(kOwnedByRegistry));
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include "cli/apply/spec_file.h"
 #include "cli/apply/spec_reader.h"
 #include "cli/apply/spec_risks.h"
+#include "cli/apply/spec_schemas.h"
 #include "cli/apply/spec_writer.h"
 #include "cli/apply/yaml_tree.h"
 #include "cli/command_line.h"
@@ -36,8 +37,12 @@ class FileApplier {
     TRY(report(errors, ErrorCode::kInvalidRequest));
     warn(suspicious_names(wanted));
     TRY(cluster_.learn_brokers());
+    SpecSchemas schemas;
+    TRY(report(schemas.plan(session_, options_.file, wanted.schemas)));
     TRY(report(apply_despite_races(wanted)));
+    schemas.add_rows(changes_.table);
     if (!options_.dry_run) {
+      TRY(report(schemas.write()));
       await(changes_.missing);
       await_other_brokers(changes_.missing);
     }
@@ -216,7 +221,7 @@ Status export_spec(Session& session) {
 }  // namespace
 
 ClientCommand apply_command() {
-  return {"apply", "create or update topics, configurations, users, ACLs and quotas from a file",
+  return {"apply", "create or update topics, configurations, users, ACLs, quotas and schemas from a file",
           add_apply_options};
 }
 

@@ -2,6 +2,7 @@
 // (docs/operate/apply.md). No I/O.
 #pragma once
 #include "cli/client_names.h"
+#include "cli/registry/schema_file.h"
 #include "cli/report.h"
 #include "client/access/acls.h"
 #include "client/access/quotas.h"
@@ -35,11 +36,18 @@ struct ClusterSpec {
     size_t line = 0;
     StoredQuotas::mapped_type values{};
   };
+  struct Subject {
+    size_t line = 0;
+    std::string name{};
+    SchemaFile file{};    // its paths are relative to the spec's file
+    std::string level{};  // empty: not given
+  };
 
   std::map<ResourceName, Resource> resources;
   std::map<std::string, User> users;
   std::map<StandardAcl, size_t> acls;  // with their lines
   std::map<QuotaEntity, Quota> quotas;
+  std::vector<Subject> schemas;  // only a file has them (spec_schemas.h)
 };
 
 inline const ClusterSpec::ResourceName kAllBrokers{ConfigKind::kBroker, ""};

@@ -9,6 +9,7 @@
 #include "base/json/json.h"
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
+#include "cli/registry/subjects.h"
 #include "cli/security/acl_selection.h"
 #include "client/access/unmatched.h"
 #include "client/admin/config_keys.h"
@@ -235,9 +236,30 @@ Status read_quota(const YamlNode& node, ClusterSpec& spec) {
   return {};
 }
 
+Status read_schema(const YamlNode& node, ClusterSpec& spec) {
+  TRY(check_map(node, {"file", "type", "reference", "proto-path", "compatibility"}));
+  ClusterSpec::Subject subject{node.line, node.key};
+  TRY(read(member(node, "file"), subject.file.path));
+  if (subject.file.path.empty()) return wrong(node, "have `file`");
+  TRY(read(member(node, "type"), subject.file.type));
+  absl::AsciiStrToLower(&subject.file.type);
+  if (std::ranges::count(config::Words{"", "avro", "protobuf", "json"}, subject.file.type) == 0)
+    return wrong(*member(node, "type"), "be avro, protobuf or json");
+  TRY(read(member(node, "reference"), subject.file.references));
+  TRY(read(member(node, "proto-path"), subject.file.import_dirs));
+  if (const YamlNode* level = member(node, "compatibility")) {
+    const auto parsed = parse_level(level->text);
+    if (!parsed) return error_at_line(level->line, parsed.error().message);
+    subject.level = *parsed;
+  }
+  spec.schemas.push_back(std::move(subject));
+  return {};
+}
+
 Status read_entry(std::string_view section, const YamlNode& entry, ClusterSpec& spec) {
   for (const auto& [name, kind] : kConfigSections)
     if (section == name) return read_resource(kind, entry, spec);
+  if (section == "schemas") return read_schema(entry, spec);
   if (section == "users") return read_user(entry, spec);
   return section == "acls" ? read_acls(entry, spec) : read_quota(entry, spec);
 }
@@ -245,7 +267,8 @@ Status read_entry(std::string_view section, const YamlNode& entry, ClusterSpec& 
 Status read_file(std::string_view bytes, ClusterSpec& spec, std::vector<Error>& errors) {
   TRY_ASSIGN(const YamlNode root, parse_yaml(bytes));
   if (root.kind == Kind::kNull) return invalid_request("the file is empty");
-  TRY(check_map(root, {"topics", "brokers", "groups", "client-metrics", "users", "acls", "quotas"}));
+  TRY(check_map(root,
+                {"topics", "brokers", "groups", "client-metrics", "users", "acls", "quotas", "schemas"}));
   for (const YamlNode& section : root.children) {
     if (section.key != "acls" && section.key != "quotas")
       TRY(check_map(section));

@@ -26,6 +26,8 @@ constexpr std::string_view kPlaygroundProperties =
     "rsm.config.storage.root=../bucket\n"
     "rlmm.config.remote.log.metadata.topic.num.partitions=3\n";
 
+constexpr int kMaxRegistryPort = 65536 - kNodeCount;
+
 class Command {
  public:
   Command(std::ostream& out, std::ostream& err) : out_(out), err_(err) {}
@@ -68,6 +70,12 @@ class Command {
         ->capture_default_str();
     app.add_option("--override", setup_.overrides, "key=value for all nodes; may be repeated")
         ->allow_extra_args(false);
+    app.add_flag("--schema-registry", has_registry_, "also serve the schema registry");
+    app.add_option("--schema-registry-port", registry_port_,
+                   "its port on node 1; the other nodes use the next two")
+        ->check(CLI::Range(1, kMaxRegistryPort).description(""))
+        ->needs("--schema-registry")
+        ->capture_default_str();
     app.add_flag("--fresh", setup_.fresh, "delete the data of earlier runs first");
     constexpr std::pair<Verb, const char*> kActions[] = {
         {Verb::kStatus, "show the nodes of a running playground"},
@@ -91,10 +99,12 @@ class Command {
     if (const char* run = std::getenv(kRunFolderVariable); run && verb_ && setup_.folder.empty())
       setup_.folder = run;
     TRY_ASSIGN(setup_.folder, resolve_folder(setup_.folder));
+    if (has_registry_) setup_.ports.registry = registry_port_;
     if (!verb_) return run_playground();
     if (setup_.fresh || !setup_.overrides.empty() || setup_.ports != Ports{})
       return invalid_request(
-          "--fresh, --override and the ports apply only to `moldau playground` without an action");
+          "--fresh, --override, --schema-registry and the ports apply only to `moldau playground` without an "
+          "action");
     return control({*verb_, node_});
   }
 
@@ -182,6 +192,8 @@ class Command {
   Setup setup_;
   std::optional<Verb> verb_;  // none: run the playground
   int node_ = 0;
+  int registry_port_ = kRegistryPort;
+  bool has_registry_ = false;
   double timeout_s_ = 60;
 };
 

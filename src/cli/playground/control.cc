@@ -47,6 +47,11 @@ std::string encode_response(const Result<Snapshot>& response) {
   text += response->has_console ? " console" : " -";
   for (const NodePorts& node : response->ports.chosen)
     text += fmt::format(" {} {} {}", node.broker, node.controller, node.admin);
+  // Last, and after a word, so that an older program reads the rest.
+  if (response->ports.of(1).registry > 0) {
+    text += fmt::format(" registry {}", response->ports.registry);
+    for (const NodePorts& node : response->ports.chosen) text += fmt::format(" {}", node.registry);
+  }
   return text;
 }
 
@@ -67,6 +72,9 @@ Result<Snapshot> decode_response(std::string_view text) {
   snapshot.has_console = in >> word && word == "console";
   for (NodePorts node; in >> node.broker >> node.controller >> node.admin;)
     snapshot.ports.chosen.push_back(node);
+  in.clear();
+  if (in >> word && word == "registry" && in >> snapshot.ports.registry)
+    for (NodePorts& node : snapshot.ports.chosen) in >> node.registry;
   if (!valid || snapshot.ports.node_count() > kNodeCount)
     return fail(ErrorCode::kCorruptMessage,
                 "the playground's response cannot be read; is it of another release?");

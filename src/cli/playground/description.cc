@@ -14,9 +14,11 @@ Description describe_nodes(const Snapshot& snapshot, const std::string& folder) 
                           node_log(folder, id)});
   }
   const std::string admin = loopback_address(ports.forwards() ? ports.admin : ports.admin_of(1));
+  const std::string registry = registry_urls(ports);
   return {{{"bootstrap_server", bootstrap_servers(ports)},
            {"admin", admin},
            {"console", snapshot.has_console ? Cell("http://" + admin + "/") : Cell()},
+           {"schema_registry_url", registry.empty() ? Cell() : Cell(registry)},
            {"folder", folder}},
           {std::move(nodes)}};
 }

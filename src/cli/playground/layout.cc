@@ -67,10 +67,18 @@ std::string bootstrap_servers(const Ports& ports) {
   return list;
 }
 
+std::string registry_urls(const Ports& ports) {
+  std::string list;
+  for (int node = 1; node <= ports.node_count() && ports.of(node).registry > 0; ++node)
+    list += (list.empty() ? "http://" : ",http://") + loopback_address(ports.of(node).registry);
+  return list;
+}
+
 std::string node_properties(const Ports& ports, int node) {
   std::string voters;
   for (int id = 1; id <= ports.node_count(); ++id)
     voters += fmt::format("{}{}@{}", id > 1 ? "," : "", id, loopback_address(ports.controller_of(id)));
+  const int registry = ports.of(node).registry;
   return fmt::format(
       "# moldau playground rewrites this file at each start.\n"
       "process.roles=broker,controller\n"
@@ -84,9 +92,13 @@ std::string node_properties(const Ports& ports, int node) {
       "enable.under.replicated.topic.creation=true\n"
       "broker.heartbeat.interval.ms=500\n"
       "broker.session.timeout.ms=6000\n"
-      "log.retention.check.interval.ms=30000\n",
+      "log.retention.check.interval.ms=30000\n"
+      "{5}",
       node, loopback_address(ports.broker_of(node)), loopback_address(ports.controller_of(node)), voters,
-      loopback_address(ports.admin_of(node)));
+      loopback_address(ports.admin_of(node)),
+      registry > 0
+          ? fmt::format("moldau.schema.registry.listener=PLAINTEXT://{}\n", loopback_address(registry))
+          : "");
 }
 
 bool configures_node(std::string_view variable) {

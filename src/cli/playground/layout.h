@@ -9,10 +9,12 @@
 
 namespace moldau::cli::playground {
 
-inline constexpr int kNodeCount = 3;  // their ids are 1, 2 and 3; a test run may have only the first
+inline constexpr int kRegistryPort = 8081;  // as Confluent's registry has it
+inline constexpr int kNodeCount = 3;        // their ids are 1, 2 and 3; a test run may have only the first
 
 struct NodePorts {
   int broker = 0, controller = 0, admin = 0;
+  int registry = 0;  // 0: the schema registry is off
   bool operator==(const NodePorts&) const = default;
 };
 
@@ -21,12 +23,15 @@ struct NodePorts {
 struct Ports {
   int bootstrap = 9092;
   int admin = 9404;
+  int registry =
+      0;  // of node 1 in a playground; the other nodes take the next ones. 0: the schema registry is off
   std::vector<NodePorts> chosen;
 
   bool forwards() const { return chosen.empty(); }
   int node_count() const { return forwards() ? kNodeCount : static_cast<int>(chosen.size()); }
   NodePorts of(int node) const {
-    return forwards() ? NodePorts{bootstrap + node, bootstrap + kNodeCount + node, admin + node}
+    return forwards() ? NodePorts{bootstrap + node, bootstrap + kNodeCount + node, admin + node,
+                                  registry > 0 ? registry + node - 1 : 0}
                       : chosen.at(static_cast<size_t>(node - 1));
   }
   int broker_of(int node) const { return of(node).broker; }
@@ -43,6 +48,7 @@ bool enables_console(const std::vector<std::string>& overrides);
 
 std::string loopback_address(int port);
 std::string bootstrap_servers(const Ports& ports);
+std::string registry_urls(const Ports& ports);  // separated by commas; empty: the schema registry is off
 // Paths in it are relative to the node's folder.
 std::string node_properties(const Ports& ports, int node);
 // Whether the environment entry (NAME=value) would configure a node. The nodes don't inherit those.

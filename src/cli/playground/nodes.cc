@@ -23,8 +23,9 @@ NodeState state_after(int wait_status) {
 
 Status Nodes::check_ports_are_free(int node) const {
   const Ports& ports = setup_.ports;
-  for (const int port : {ports.broker_of(node), ports.controller_of(node), ports.admin_of(node)})
-    TRY(listen_on_loopback(port));
+  for (const int port :
+       {ports.broker_of(node), ports.controller_of(node), ports.admin_of(node), ports.of(node).registry})
+    if (port > 0) TRY(listen_on_loopback(port));
   return {};
 }
 

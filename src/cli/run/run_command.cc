@@ -54,6 +54,7 @@ struct RunOptions {
   int nodes = 1;
   int port = 0;  // 0: the system chooses
   bool keep = false;
+  bool schema_registry = false;
   std::vector<std::string> topics, overrides, command;
   std::string file;
 };
@@ -77,21 +78,24 @@ void add_run_options(CLI::App& app, RunOptions& options) {
       ->check(CLI::Range(1, kMaxPort).description(""));
   app.add_option("--override", options.overrides, "key=value for all nodes; may be repeated")
       ->allow_extra_args(false);
+  app.add_flag(
+      "--schema-registry", options.schema_registry,
+      "also serve the schema registry, at SCHEMA_REGISTRY_URL; schemas in the file of --apply imply it");
   app.add_flag("--keep", options.keep, "keep the folder with the nodes' data and logs");
 }
 
 // `moldau apply` reports what is wrong with the file. A pipe is left to it, because it can be read only once.
-int64_t nodes_needed_by(const std::string& file) {
+ClusterSpec preview_spec(const std::string& file) {
   constexpr uintmax_t kMaxBytes = 64 << 20;
   std::error_code failure;
   if (!std::filesystem::is_regular_file(file, failure) ||
       std::filesystem::file_size(file, failure) > kMaxBytes)
-    return 1;
+    return {};
   std::ostringstream bytes;
   bytes << std::ifstream(file, std::ios::binary).rdbuf();
   std::vector<Error> errors;
-  const ClusterSpec spec = parse_spec(bytes.view(), errors);
-  return errors.empty() ? brokers_needed(spec) : 1;
+  ClusterSpec spec = parse_spec(bytes.view(), errors);
+  return errors.empty() ? spec : ClusterSpec();
 }
 
 class TestRun {
@@ -154,6 +158,8 @@ class TestRun {
     for (playground::NodePorts& node : setup_.ports.chosen) {
       TRY_ASSIGN(node.controller, reserve(0));
       TRY_ASSIGN(node.admin, reserve(0));
+      if (!options_.schema_registry) continue;
+      TRY_ASSIGN(node.registry, reserve(0));
     }
     return {};
   }
@@ -213,6 +219,8 @@ class TestRun {
     TRY(command.start(options_.command, [this] {
       folder_.release();  // it may leave daemons behind, as build tools do
       return ::unsetenv("MOLDAU_CONTEXT") == 0 &&
+             (!options_.schema_registry ||
+              ::setenv("SCHEMA_REGISTRY_URL", registry_urls(setup_.ports).c_str(), 1) == 0) &&
              ::setenv("KAFKA_BOOTSTRAP_SERVERS", bootstrap_servers(setup_.ports).c_str(), 1) == 0 &&
              ::setenv(playground::kRunFolderVariable, folder_.path().c_str(), 1) == 0;
     }));
@@ -255,7 +263,9 @@ int run_command(std::span<const std::string> args, std::ostream& out, std::ostre
     return kWrongUse;
   }
   if (dashes != args.end()) options.command.assign(dashes + 1, args.end());
-  if (const int64_t needed = nodes_needed_by(options.file);
+  const ClusterSpec spec = preview_spec(options.file);
+  if (!spec.schemas.empty()) options.schema_registry = true;
+  if (const int64_t needed = brokers_needed(spec);
       needed > options.nodes && needed <= playground::kNodeCount) {
     const bool is_given = app.count("--nodes") > 0;
     if (!is_given) options.nodes = playground::kNodeCount;

@@ -4,6 +4,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/schemas/registry_choice.h"
+#include "registry/client/built_in.h"
 #include "registry/records/record_serde.h"
 
 namespace moldau::cli {
@@ -15,11 +17,7 @@ std::string refuse_empty_name(const std::string& text) {
 }
 
 void add_schema_sources(CLI::App& app, SchemaOptions& options) {
-  app.add_option(
-         "--schema-registry", options.registry_url,
-         "the schema registry; default: that of the context, or schema.registry.url of --command-config")
-      ->type_name("URL")
-      ->check(refuse_empty_name);
+  add_registry_option(app, options.registry_url);
   app.add_option("--proto", options.protos, "a .proto file, or a directory of them; may be repeated")
       ->type_name("PATH")
       ->allow_extra_args(false);
@@ -74,15 +72,13 @@ void add_schema_choice(CLI::App& app, const std::string& part, registry::SchemaC
 }
 
 Result<std::shared_ptr<registry::Serde>> open_command_serde(const SchemaEnvironment& environment,
+                                                            client::Cluster& cluster,
                                                             const SchemaOptions& options) {
-  TRY(registry::parse_registry_urls("--schema-registry", options.registry_url));
-  TRY_ASSIGN(auto properties, environment.client_properties());
-  const std::string& url = options.registry_url.empty() ? environment.registry_url : options.registry_url;
-  TRY_ASSIGN(auto settings, registry::read_client_settings(std::move(properties), url));
+  TRY_ASSIGN(RegistryChoice chosen, choose_registry(environment, cluster, options.registry_url));
   std::vector<std::string> warnings;
   TRY_ASSIGN(auto protos, registry::LocalProtos::scan(options.protos, options.import_dirs, warnings));
   for (const std::string& warning : warnings) environment.warn(warning);
-  return registry::open_serde(std::move(settings), std::move(protos));
+  return registry::open_serde(std::move(chosen.settings), std::move(chosen.connect), std::move(protos));
 }
 
 std::unexpected<Error> message_is_missing(const std::vector<std::string>& known) {
@@ -91,6 +87,25 @@ std::unexpected<Error> message_is_missing(const std::vector<std::string>& known)
 }
 
 }  // namespace
+
+void add_registry_option(CLI::App& app, std::string& url) {
+  app.add_option("--schema-registry", url,
+                 "an external schema registry; default: that of the context or of --command-config, or else "
+                 "the built-in one")
+      ->type_name("URL")
+      ->check(refuse_empty_name);
+}
+
+Result<RegistryChoice> choose_registry(const SchemaEnvironment& environment, client::Cluster& cluster,
+                                       const std::string& url) {
+  TRY(registry::parse_registry_urls("--schema-registry", url));
+  TRY_ASSIGN(auto properties, environment.client_properties());
+  TRY_ASSIGN(auto settings, registry::read_client_settings(std::move(properties),
+                                                           url.empty() ? environment.registry_url : url));
+  if (settings.urls.empty())
+    return RegistryChoice{registry::settings_of_built_in(cluster), registry::connect_through(cluster)};
+  return RegistryChoice{std::move(settings), registry::open_connection};
+}
 
 void add_decoding_options(CLI::App& app, SchemaOptions& options) {
   add_schema_sources(app, options);
@@ -107,8 +122,9 @@ void add_encoding_options(CLI::App& app, SchemaOptions& options) {
   add_schema_choice(app, "value", options.value);
 }
 
-Result<OpenSchemas> open_schemas(const SchemaEnvironment& environment, const SchemaOptions& options) {
-  auto serde = open_command_serde(environment, options);
+Result<OpenSchemas> open_schemas(const SchemaEnvironment& environment, client::Cluster& cluster,
+                                 const SchemaOptions& options) {
+  auto serde = open_command_serde(environment, cluster, options);
   if (!serde) return invalid_request(serde.error().message);
   OpenSchemas schemas{*std::move(serde), options.key, options.value};
   if (!options.protos.empty() && options.key.message.empty() && options.value.message.empty())

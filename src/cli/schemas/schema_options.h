@@ -9,6 +9,10 @@ namespace CLI {
 class App;
 }
 
+namespace moldau::client {
+class Cluster;
+}
+
 namespace moldau::cli {
 
 struct SchemaOptions {
@@ -34,6 +38,8 @@ struct OpenSchemas {
   registry::SchemaChoice key, value;  // resolved or not set
 };
 
-Result<OpenSchemas> open_schemas(const SchemaEnvironment& environment, const SchemaOptions& options);
+// If nothing names a registry, the schemas come from the built-in one of `cluster`, which outlives the result.
+Result<OpenSchemas> open_schemas(const SchemaEnvironment& environment, client::Cluster& cluster,
+                                 const SchemaOptions& options);
 
 }  // namespace moldau::cli

@@ -40,6 +40,12 @@ constexpr UsageExample kExamples[] = {
     {"config check", "Check a node's file before you restart the node",
      "moldau config check server.properties"},
 
+    {"schema register", "Add a version to the subject of a topic's values",
+     "moldau schema register orders-value order.avsc"},
+    {"schema list", "List the subjects", "moldau schema list"},
+    {"schema show", "Print the latest schema of a subject", "moldau schema show orders-value"},
+    {"schema check", "Check that the registry would accept a changed schema",
+     "moldau schema check order.avsc --subject orders-value"},
     {"schema check", "Check that consumers with a changed schema can read old records",
      "moldau schema check order.avsc --against released/order.avsc"},
     {"schema check", "Check that producers and consumers can be upgraded in any order",

@@ -9,6 +9,7 @@
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
 #include "controller/admin/min_isr_changes.h"
+#include "controller/admin/schemas_topic_rules.h"
 #include "controller/configs/quorum_opt_in.h"
 #include "controller/configs/topic_configs.h"
 #include "metadata/quorum_acks.h"
@@ -122,6 +123,7 @@ class Resource {
         return invalid_config("Only `moldau mirror` changes " + key + ".");
     TRY(validate_configs(view_, which_, after_));
     TRY(check_mirror_compaction());
+    if (which_.type == ConfigType::kTopic) TRY(check_schemas_configs(view_.image, which_.name, after_));
     TRY(check_quorum_acks());
     TRY(check_cluster_keys());
     if (changes(kQuorumAcksOptIn)) TRY(validate_quorum_opt_in(view_, which_, after_));

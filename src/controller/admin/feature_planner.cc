@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/admin/elr_clearing.h"
+#include "controller/admin/schemas_topic_rules.h"
 #include "controller/configs/eligible_leader_configs.h"
 #include "controller/mirroring/mirror_commands.h"
 #include "controller/tiering/tiered_configs.h"
@@ -235,6 +236,16 @@ bool ends_quorum_acks_too(const ClusterImage& image,
          check_quorum_acks_unused(image);
 }
 
+// Adds the changes of topics that must precede the new level.
+Status prepare_topics(const ControllerView& view, const UpdateFeaturesRequest::FeatureUpdateKey& update,
+                      RecordBuffer& records) {
+  if (update.feature == kMirrorFeature && update.max_version_level == 0)
+    return mirror::plan_disabling(view, records);
+  if (update.feature == kRegistryFeature && update.max_version_level > 0)
+    return plan_schemas_takeover(view, records);
+  return {};
+}
+
 }  // namespace
 
 std::optional<int16_t> wanted_kraft_version(const ControllerView& view,
@@ -270,11 +281,9 @@ Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& 
   for (const auto& update : updates) {
     if (const Status checked = check_update(view, update, then); !checked)
       return refused_update({checked.error().code, sentence(update, checked.error().message)});
-    if (update.feature == kMirrorFeature && update.max_version_level == 0) {
-      if (const Status disabled = mirror::plan_disabling(view, levels); !disabled)
-        return refused_update({disabled.error().code, sentence(update, disabled.error().message)});
-      plan.atomic = levels.size() < kMaxRecordsPerPlan / 2;
-    }
+    if (const Status prepared = prepare_topics(view, update, levels); !prepared)
+      return refused_update({prepared.error().code, sentence(update, prepared.error().message)});
+    if (levels.size() >= kMaxRecordsPerPlan / 2) plan.atomic = false;
     if (update.feature == kKraftFeature)
       levels.add(protocol::NoOpRecord{}, 0);  // like Kafka's: one to wait for
     else

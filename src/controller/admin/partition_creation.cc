@@ -4,6 +4,7 @@
 
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
+#include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
 #include "mirror/topic_mark.h"
 
@@ -50,6 +51,8 @@ Status create(const ControllerView& view, const CreatePartitionsRequest::CreateP
     return fail(ErrorCode::kInvalidPartitions,
                 "Cannot add partitions to " + topic->name +
                     ": brokers would no longer find the records of their remote segments.");
+  if (is_owned_by_registry(view.image, topic->name))
+    return fail(ErrorCode::kInvalidPartitions, std::string(kOwnedByRegistry));
   // Before anything is placed: a count is a small number in a request, and a lot of work here.
   if (records.size() + static_cast<size_t>(count) > kMaxRecordsPerPlan) return too_many_records();
   if (const PartitionRegistration* first = topic->partition(PartitionId(0)))

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/tiering/tiered_configs.h"
+#include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata/remove_topic_record.h"
 
@@ -28,6 +29,10 @@ class Deletion {
         answer(name, id, ErrorCode::kPolicyViolation,
                "This topic locates the remote records of all tiered topics. Delete those topics first, and "
                "wait until their objects are gone.");
+        continue;
+      }
+      if (is_owned_by_registry(view_.image, name)) {
+        answer(name, id, ErrorCode::kPolicyViolation, std::string(kOwnedByRegistry));
         continue;
       }
       if (Status charged = access_.charge(view_.image.topic(id)->partitions.size()); !charged) {

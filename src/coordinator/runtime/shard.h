@@ -80,6 +80,7 @@ struct ShardIdentity {
   int32_t partitions = 0;              // keys are hashed over this many
   LeaderEpoch epoch = kNoLeaderEpoch;  // Kafka's coordinator epoch
   size_t lane = 0;                     // the index of the data lane that runs the shard
+  Offset log_end{0};                   // loading replays the records below it
 };
 
 }  // namespace moldau

@@ -166,9 +166,9 @@ void ShardTable::load(size_t lane, PartitionId partition) {
     return;
   }
   slot.host = std::make_shared<ShardHost>(p_.runtime, own, hosted, p_.options);
-  slot.host->load(
-      factory_({hosted->identity().text(), partition, state.placement->partitions, slot.epoch, lane}),
-      state.newest);
+  slot.host->load(factory_({hosted->identity().text(), partition, state.placement->partitions, slot.epoch,
+                            lane, hosted->log().log_end()}),
+                  state.newest);
 }
 
 }  // namespace moldau

@@ -14,6 +14,7 @@ struct Request {
   RequestHead head;
   std::string peer;  // an IP address
   std::string body;
+  std::string certificate_principal = {};  // as io::Socket::peer_principal()
 };
 
 inline Response text_response(int status, std::string line) {

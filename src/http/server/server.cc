@@ -120,7 +120,7 @@ bool Server::Connection::take_request() {
   auto head = parse_request_head(in_, options_.max_head_bytes);
   if (head && !*head) return false;
   if (head)
-    dispatch({std::move(**head), socket_->peer().host, {}});
+    dispatch({std::move(**head), socket_->peer().host, {}, std::string(socket_->peer_principal())});
   else
     answer(text_response(400, head.error().message), false, true);
   return true;

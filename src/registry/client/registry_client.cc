@@ -3,6 +3,7 @@
 #include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
+#include <chrono>
 #include <deque>
 #include <set>
 
@@ -38,7 +39,7 @@ std::string describe_failure(const http::ClientError& error) {
 }
 
 // Empty if the status is about the requested schema, and not about the server.
-std::string describe_outage(int status, bool has_login) {
+std::string describe_status(int status, bool has_login) {
   if (status == 401) return has_login ? "refuses the login (HTTP 401)" : "needs a login (HTTP 401)";
   if (status / 100 == 3) return fmt::format("redirects (HTTP {}); configure its final URL", status);
   if (status == 429 || status > 501) return fmt::format("is unavailable (HTTP {})", status);
@@ -119,6 +120,26 @@ class ReferenceWalk {
 
 }  // namespace
 
+Instant steady_now() {
+  return Instant() + std::chrono::steady_clock::now().time_since_epoch();
+}
+
+http::ClientRequest registry_request(const Settings& settings, const http::Url& url,
+                                     const std::string& path) {
+  http::ClientRequest request{
+      .to = {url.host, url.port},
+      .target = url.path + path,
+      .headers = {{"Host", url.authority},
+                  {"Accept", "application/vnd.schemaregistry.v1+json, application/json"}}};
+  if (!settings.authorization.empty()) request.headers.push_back({"Authorization", settings.authorization});
+  return request;
+}
+
+std::string describe_outage(const Settings& settings, const http::ClientResult& response) {
+  return response ? describe_status(response->status, !settings.authorization.empty())
+                  : describe_failure(response.error());
+}
+
 SchemaAddress SchemaAddress::of_id(int32_t id) {
   return {fmt::format("/schemas/ids/{}", id), fmt::format("schema {}", id), id};
 }
@@ -129,13 +150,18 @@ SchemaAddress SchemaAddress::of_guid(Uuid guid) {
   return {"/schemas/guids/" + text, "schema " + text};
 }
 
-Result<SchemaAddress> SchemaAddress::of_subject(std::string_view subject, std::optional<int32_t> version) {
+Result<std::string> escaped_subject(std::string_view subject) {
   if (subject.size() > kMaxSubjectBytes)
     return invalid_request(fmt::format("a subject has at most {} bytes", kMaxSubjectBytes));
   // A proxy may decode the path and then remove such segments.
   if (subject.empty() || subject == "." || fmt::format("/{}/", subject).contains("/../"))
     return invalid_request(fmt::format("{} is not a valid subject", quote(subject)));
-  const std::string path = "/subjects/" + absl::StrReplaceAll(http::form_encode(subject), {{"+", "%20"}});
+  return absl::StrReplaceAll(http::form_encode(subject), {{"+", "%20"}});
+}
+
+Result<SchemaAddress> SchemaAddress::of_subject(std::string_view subject, std::optional<int32_t> version) {
+  TRY_ASSIGN(const std::string segment, escaped_subject(subject));
+  const std::string path = "/subjects/" + segment;
   if (!version) return SchemaAddress{path + "/versions/latest", "subject " + quote(subject)};
   return SchemaAddress{fmt::format("{}/versions/{}", path, *version),
                        fmt::format("version {} of subject {}", *version, quote(subject))};
@@ -224,22 +250,15 @@ Result<http::Response> RegistryClient::get(Call& call, const SchemaAddress& addr
 Result<http::Response> RegistryClient::get_from_next_url(const Call& call,
                                                          const SchemaAddress& address) const {
   const http::Url& url = settings_.urls[call.url];
-  http::ClientRequest request{
-      .to = {url.host, url.port},
-      .target = url.path + address.path,
-      .headers = {{"Host", url.authority},
-                  {"Accept", "application/vnd.schemaregistry.v1+json, application/json"}},
-      .timeout = std::clamp<Duration>(call.deadline - now_(), Duration::zero(), kRequestTimeout),
-      .max_response_bytes = kMaxResponseBytes};
-  const bool has_login = !settings_.authorization.empty();
-  if (has_login) request.headers.push_back({"Authorization", settings_.authorization});
+  http::ClientRequest request = registry_request(settings_, url, address.path);
+  request.timeout = std::clamp<Duration>(call.deadline - now_(), Duration::zero(), kRequestTimeout);
+  request.max_response_bytes = kMaxResponseBytes;
   http::ClientResult response = call.connection(std::move(request));
   if (!response && response.error().kind == http::ClientError::Kind::kTooLarge)
     return invalid_request(fmt::format("{} is larger than {} MiB", address.name, kMaxSchemaBytes >> 20));
-  const std::string failure =
-      response ? describe_outage(response->status, has_login) : describe_failure(response.error());
+  const std::string failure = describe_outage(settings_, response);
   if (failure.empty()) return *std::move(response);
-  return fail(ErrorCode::kBrokerNotAvailable, fmt::format("the schema registry {} {}", url.text(), failure));
+  return fail(ErrorCode::kBrokerNotAvailable, fmt::format("{} {}", settings_.name_of(url), failure));
 }
 
 }  // namespace moldau::registry

@@ -20,6 +20,7 @@ inline constexpr Duration kCallTimeout = std::chrono::seconds(10);
 inline constexpr Duration kRetryAfter = std::chrono::seconds(10);
 
 using Now = std::function<Instant()>;
+Instant steady_now();  // of this machine
 
 struct SchemaAddress {
   std::string path;  // escaped
@@ -31,6 +32,12 @@ struct SchemaAddress {
   static Result<SchemaAddress> of_subject(std::string_view subject, std::optional<int32_t> version);
 };
 
+// A request for `path` below the URL, with the login of the settings.
+http::ClientRequest registry_request(const Settings& settings, const http::Url& url, const std::string& path);
+// Why the registry has not served the request, as in "cannot be reached". Empty if the response is about what was requested.
+std::string describe_outage(const Settings& settings, const http::ClientResult& response);
+Result<std::string> escaped_subject(std::string_view subject);  // as one segment of a path
+
 struct Subjects {
   std::vector<std::string> names;
   size_t bytes = 0;  // of the response
@@ -41,7 +48,7 @@ class RegistryClient {
   RegistryClient(Settings settings, Connect connect, Now now)
       : settings_(std::move(settings)), connect_(std::move(connect)), now_(std::move(now)) {}
 
-  bool is_configured() const { return !settings_.urls.empty(); }
+  bool is_configured() const { return settings_.is_configured(); }
   // With its direct and indirect references.
   Result<SchemaSource> schema(const SchemaAddress& address);
   Result<int32_t> id_of(const SchemaAddress& subject);

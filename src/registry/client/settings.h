@@ -1,5 +1,6 @@
 // Settings: where a schema registry is and how to log in to it. The keys are those of Confluent's Java client.
 #pragma once
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +15,18 @@ struct Settings {
   std::vector<http::Url> urls;  // of one registry; empty: there is none. No path ends with a slash.
   std::string authorization;    // the header's value, a secret; empty: no login
   std::optional<tls::Settings> tls;
+  // Set for the cluster's built-in registry, which is reached without HTTP. It says whether that registry is on.
+  std::function<bool()> is_built_in_on = {};
+
+  bool is_configured() const { return is_built_in_on ? is_built_in_on() : !urls.empty(); }
+  std::string name_of(const http::Url& url) const {
+    return is_built_in_on ? "the built-in schema registry" : "the schema registry " + url.text();
+  }
 };
+
+inline Settings built_in_settings(std::function<bool()> is_on) {
+  return {.urls = {http::Url()}, .is_built_in_on = std::move(is_on)};
+}
 
 // Errors are INVALID_CONFIG, and contain no secret. `source` names the key or the option.
 Result<std::vector<http::Url>> parse_registry_urls(std::string_view source, std::string_view list);

@@ -27,6 +27,12 @@ class Codec;
 
 enum class SchemaType { kAvro, kProtobuf, kJson };
 
+// As a registry names it.
+constexpr std::string_view type_name(SchemaType type) {
+  if (type == SchemaType::kAvro) return "AVRO";
+  return type == SchemaType::kProtobuf ? "PROTOBUF" : "JSON";
+}
+
 struct SchemaText {
   std::string name;  // as other schemas refer to it: an Avro name, an import path or the URL of a $ref
   std::string text;

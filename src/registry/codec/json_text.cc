@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "base/json/json_scan.h"
 #include "base/quote.h"
@@ -78,6 +79,42 @@ Result<JsonDocument> read_json_to_encode(std::string_view text) {
   if (document && count_json_members(document->value) != document->members)
     return invalid_request("an object has two members with the same name");
   return document;
+}
+
+json::Value sorted_json(const json::Value& value) {
+  if (value.is_array()) {
+    json::Array elements;
+    for (const json::Value& element : value.get_array()) elements.push_back(sorted_json(element));
+    return elements;
+  }
+  if (!value.is_object()) return value;
+  std::map<std::string_view, const json::Value*> by_name;
+  for (const auto& member : value.get_object()) by_name.emplace(member.key(), &member.value());
+  json::Object members;
+  for (const auto& [name, member] : by_name) members.emplace(name, sorted_json(*member));
+  return members;
+}
+
+std::string indented_json(std::string_view text) {
+  constexpr size_t kMaxIndent = 40;  // levels; bounds the result's size
+  std::string out;
+  size_t depth = 0;
+  char last = 0;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view token = json::take_token(rest);
+    const char first = token[0];
+    if (absl::ascii_isspace(first)) continue;
+    const bool follows_opening = last == '{' || last == '[';
+    const bool closes = first == '}' || first == ']';
+    if (closes && depth > 0) --depth;
+    if (last == ',' || follows_opening != closes)
+      out += '\n' + std::string(2 * std::min(depth, kMaxIndent), ' ');
+    if (last == ':') out += ' ';
+    if (first == '{' || first == '[') ++depth;
+    out += token;
+    last = first;
+  }
+  return out;
 }
 
 Status check_value_size(size_t bytes) {

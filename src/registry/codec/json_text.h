@@ -24,6 +24,16 @@ Result<JsonDocument> read_json(std::string_view text, size_t max_depth = json::k
 // Also rejects a repeated name in an object, because readers disagree on its value.
 Result<JsonDocument> read_json_to_encode(std::string_view text);
 
+// With the members of each object in the order of their names.
+json::Value sorted_json(const json::Value& value);
+
+// For a person: each member and element on a line of its own. The text need not be valid.
+std::string indented_json(std::string_view text);
+
+inline bool is_true(const json::Value* value) {
+  return value && value->is_bool() && value->get_bool();
+}
+
 Status check_value_size(size_t bytes);
 std::string json_string(std::string_view text);
 // For an error message: a scalar as it is written, or "an array", or "an object".

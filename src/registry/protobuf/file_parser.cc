@@ -97,12 +97,6 @@ void simplify(pb::FieldDescriptorProto& field) {
   if (packed) field.mutable_options()->set_packed(*packed);
 }
 
-Status check_scope(const std::string& name) {
-  if (name.size() > kMaxScopeBytes)
-    return invalid_request(fmt::format("the name {} exceeds {} bytes", quote(name), kMaxScopeBytes));
-  return {};
-}
-
 // Options may be newer than the library, and its checks of ranges take quadratic time.
 Status simplify(pb::DescriptorProto& message, const std::string& scope) {
   const std::string name = scope.empty() ? message.name() : scope + '.' + message.name();
@@ -142,10 +136,7 @@ Status simplify(pb::FileDescriptorProto& file) {
 }
 
 Status parse_into(const std::string& text, pb::FileDescriptorProto& file) {
-  if (std::string binary; !absl::Base64Unescape(text, &binary) || !file.ParseFromString(binary)) {
-    file.Clear();
-    TRY(parse_text(text, file));
-  }
+  TRY_ASSIGN(file, parse_whole_file(text));
   if (file.syntax() == "editions") return invalid_request(std::string(kNoEditions));
   // A client registers a well-known file when the record itself is, for example, a Timestamp.
   const pb::FileDescriptor* known = file.message_type().empty()
@@ -159,12 +150,32 @@ Status parse_into(const std::string& text, pb::FileDescriptorProto& file) {
 
 }  // namespace
 
+std::optional<pb::FileDescriptorProto> read_descriptor(const std::string& text) {
+  pb::FileDescriptorProto file;
+  if (std::string binary; !absl::Base64Unescape(text, &binary) || !file.ParseFromString(binary))
+    return std::nullopt;
+  return file;
+}
+
+Result<pb::FileDescriptorProto> parse_whole_file(const std::string& text) {
+  if (auto descriptor = read_descriptor(text)) return *std::move(descriptor);
+  pb::FileDescriptorProto file;
+  TRY(parse_text(text, file));
+  return file;
+}
+
 Result<pb::FileDescriptorProto> parse_file(const SchemaText& source) {
   pb::FileDescriptorProto file;
   if (const Status parsed = call_library([&] { return parse_into(source.text, file); }); !parsed)
     return invalid_file(source.name, parsed.error().message);
   file.set_name(source.name);
   return file;
+}
+
+Status check_scope(const std::string& name) {
+  if (name.size() > kMaxScopeBytes)
+    return invalid_request(fmt::format("the name {} exceeds {} bytes", quote(name), kMaxScopeBytes));
+  return {};
 }
 
 std::unexpected<Error> invalid_file(std::string_view name, std::string_view why) {

@@ -47,6 +47,11 @@ Result<SchemaSource> collect_proto_files(SchemaText root, const ReadImport& read
   return source;
 }
 
+Result<std::vector<std::string>> proto_imports(const SchemaText& file) {
+  TRY_ASSIGN(const auto parsed, proto::parse_file(file));
+  return std::vector<std::string>(parsed.dependency().begin(), parsed.dependency().end());
+}
+
 Result<std::vector<std::string>> proto_message_names(const SchemaText& file) {
   TRY(check_source_size({.root = file}));
   TRY_ASSIGN(const auto parsed, proto::parse_file(file));

@@ -14,6 +14,9 @@ using ReadImport = std::function<Result<std::string>(const std::string& import_p
 // import, the built-in file is used. The caller then sets `message` and `message_indexes`.
 Result<SchemaSource> collect_proto_files(SchemaText root, const ReadImport& read);
 
+// The paths that the file itself imports.
+Result<std::vector<std::string>> proto_imports(const SchemaText& file);
+
 // The full names of the file's own messages, nested ones too.
 Result<std::vector<std::string>> proto_message_names(const SchemaText& file);
 

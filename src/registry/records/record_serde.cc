@@ -160,10 +160,10 @@ Result<LoadedCodec> RecordSerde::chosen_codec(const SchemaChoice& resolved, Relo
   return registered_codec(SchemaAddress::of_id(*resolved.id), resolved.message, reload);
 }
 
-Result<std::shared_ptr<Serde>> open_serde(Settings settings, LocalProtos protos) {
-  if (settings.tls) TRY(open_connection(settings));
-  const auto now = [] { return Instant() + std::chrono::steady_clock::now().time_since_epoch(); };
-  return std::make_shared<RecordSerde>(std::move(settings), std::move(protos), open_connection, now);
+Result<std::shared_ptr<Serde>> open_serde(Settings settings, Connect connect, LocalProtos protos) {
+  if (settings.tls) TRY(connect(settings));
+  return std::make_shared<RecordSerde>(std::move(settings), std::move(protos), std::move(connect),
+                                       steady_now);
 }
 
 }  // namespace moldau::registry

@@ -43,7 +43,7 @@ class RecordSerde final : public Serde {
   LookupCache<Subjects> subjects_;
 };
 
-// On this machine's network and clock. It checks the TLS stores, and sends no request.
-Result<std::shared_ptr<Serde>> open_serde(Settings settings, LocalProtos protos);
+// On this machine's clock. It checks the TLS stores, and sends no request.
+Result<std::shared_ptr<Serde>> open_serde(Settings settings, Connect connect, LocalProtos protos);
 
 }  // namespace moldau::registry

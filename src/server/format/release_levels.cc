@@ -38,7 +38,8 @@ Result<std::vector<std::string>> version_mapping(const std::string& release) {
       version >= find_metadata_version(std::string_view("3.9-IV0"));  // rows are in order
   for (const SupportedFeature& f : supported_features()) {
     const int16_t* level = levels.find(std::string(f.name));
-    if ((f.name == kQuorumAcksFeature || f.name == kMirrorFeature) && !level) continue;  // Kafka lacks them
+    if ((f.name == kQuorumAcksFeature || f.name == kMirrorFeature || f.name == kRegistryFeature) && !level)
+      continue;  // Kafka lacks them
     out.push_back(
         level_text(f.name, level ? *level : int16_t{f.name == kKraftFeature && has_dynamic_quorums}));
   }

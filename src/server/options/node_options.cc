@@ -434,6 +434,26 @@ Status check_console_listener(NodeOptions& options) {
                   fmt::join(names, ", ")));
 }
 
+// One file often serves brokers and controllers, so a controller ignores the key.
+Status read_registry_listener(NodeOptions& options) {
+  const std::string text = options.text(kRegistryListenerKey);
+  if (text.empty() || text == "none" || !options.is_broker) return {};
+  const size_t separator = text.find("://");
+  const std::string name = upper_case(text.substr(0, separator));
+  std::vector<std::string_view> names;
+  for (const Listener& listener : options.listeners)
+    if (!contains(options.controller_listener_names, listener.name)) names.emplace_back(listener.name);
+  if (separator == std::string::npos || !contains(names, std::string_view(name)))
+    return invalid_config(
+        fmt::format("{}={} must have the form NAME://host:port, where NAME is the listener whose TLS and "
+                    "SASL settings the registry uses: {}.",
+                    kRegistryListenerKey, text, fmt::join(names, " or ")));
+  Listener listener = *std::ranges::find(options.listeners, name, &Listener::name);
+  TRY_ASSIGN(listener.address, parse_address(kRegistryListenerKey, text, text.substr(separator + 3)));
+  options.registry_listener = std::move(listener);
+  return {};
+}
+
 Status read_directories(NodeOptions& options) {
   options.log_dirs = strings(options.is_set("log.dirs") ? options.text("log.dirs") : options.text("log.dir"));
   if (options.log_dirs.empty()) return invalid_config("log.dirs is empty. Name a directory for the data.");
@@ -511,6 +531,7 @@ class OptionsChecker {
         has_listeners = run(check_listener_keys);
         run(check_authorizer, {"authorizer.class.name"});
         run(check_console_listener);
+        run(read_registry_listener);
       }
     }
     if (run(read_admin_listener)) run(check_admin_port);

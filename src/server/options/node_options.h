@@ -14,6 +14,8 @@ namespace moldau::server {
 
 // An HTTP port of ours, for metrics and health: host:port, or none.
 inline constexpr std::string_view kAdminListenerKey = "moldau.admin.listener";
+// NAME://host:port, where NAME is the broker listener whose TLS and SASL settings apply.
+inline constexpr std::string_view kRegistryListenerKey = "moldau.schema.registry.listener";
 inline constexpr std::string_view kLogFormatKey = "moldau.log.format";  // text or json
 
 struct Voter {
@@ -36,6 +38,7 @@ struct NodeOptions {
   std::vector<std::string> log_dirs;                // at least one
   std::string metadata_log_dir;                     // one of them
   std::optional<std::string> rack;
+  std::optional<Listener> registry_listener;  // its name is that of one of `listeners`
   std::optional<io::Endpoint> admin_listener;
   bool is_admin_listener_default = true;  // if so, the node starts even if the port is in use
   std::string version = "unknown";        // of this program; whoever starts the node knows it

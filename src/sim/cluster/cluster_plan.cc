@@ -234,6 +234,9 @@ ClusterPlan draw_cluster_plan(Prng& prng, std::optional<Feature> forced) {
   if (plan.byte_rate_quota == 0)
     plan.large_record_bytes = plan.topic_configs.contains("internal.segment.bytes") ? 500 : 3000;
   plan.mirror = draw_feature(prng, Feature::kMirror, plan, forced);
+  plan.registry = draw_feature(prng, Feature::kRegistry, plan, forced);
+  if (plan.registry)
+    plan.node_configs.insert({{"log.initial.task.delay.ms", "100"}, {"log.cleaner.backoff.ms", "500"}});
   return plan;
 }
 

@@ -29,6 +29,7 @@ enum class VictimFault : uint8_t { kRestart, kAbsentDirectory, kOldDirectory, kS
 inline constexpr std::array<std::string_view, 6> kVictimFaultNames{
     "restart", "absent-directory", "old-directory", "second-process", "clock-jump", "bad-file"};
 
+inline constexpr uint16_t kRegistryPort = 8081;
 inline constexpr const char* kMirrorSource = "source";  // the name of the machine and of the mirror
 inline constexpr std::string_view kTierKeyPrefix = "cluster/";
 inline constexpr const char* kTierCacheSizeKey = "rsm.config.fetch.chunk.cache.size";
@@ -70,6 +71,7 @@ struct ClusterPlan {
   bool racks = false;               // three
   bool tiered = false;              // the clients' topics (sim/tiered)
   bool mirror = false;              // of a second cluster (sim/mirror)
+  bool registry = false;            // the schema registry (sim/registry)
   bool administration = false;
   bool clock_faults = false;
   bool damage = false;       // to the files of any replicas (sim/damage)

@@ -54,6 +54,8 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["log.dirs"] = fmt::to_string(fmt::join(plan.log_dirs(), ","));
   if (plan.disk_stalls) properties["metadata.log.dir"] = plan.metadata_dir();
   if (plan.mirror) properties["moldau.mirror.sources.dir"] = "/mirrors";
+  if (plan.registry)
+    properties["moldau.schema.registry.listener"] = fmt::format("PLAINTEXT://{}:{}", host, kRegistryPort);
   if (plan.racks) properties["broker.rack"] = "rack" + std::to_string(id % 3);
   if (plan.under_replicated) properties["enable.under.replicated.topic.creation"] = "true";
   if (plan.snapshot_every_bytes < 100'000) {

@@ -48,6 +48,7 @@ constexpr auto kFeatures = std::to_array<FeatureRow>({
     {kStreams, "streams", 12, is_set<&ClusterPlan::streams>},
     {kCompaction, "compaction", 30, is_set<&ClusterPlan::compaction>},
     {kMirror, "mirror", 12, is_set<&ClusterPlan::mirror>, "mirror: it has stopped"},
+    {kRegistry, "registry", 12, is_set<&ClusterPlan::registry>},
 });
 
 struct Exclusion {
@@ -57,8 +58,8 @@ struct Exclusion {
 
 // The pairs that are not permitted.
 const std::array<Exclusion, 2> kExclusions{{
-    // Nothing is promised about a transaction, a group's offsets or a key's last value once committed records are lost.
-    {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction, kMirror}},
+    // Nothing is promised about a transaction, a group's offsets, a key's last value or a schema once committed records are lost.
+    {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction, kMirror, kRegistry}},
     // The promise is about one bad node. These faults harm the disks of the others too.
     {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery, kHalfDead}},
 }};

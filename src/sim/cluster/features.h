@@ -37,6 +37,7 @@ enum class Feature : uint8_t {
   kStreams,
   kCompaction,
   kMirror,
+  kRegistry,
 };
 
 std::optional<Feature> feature_named(std::string_view name);  // as in WORLD=

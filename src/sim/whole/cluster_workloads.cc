@@ -4,6 +4,7 @@
 #include "sim/groups/group_workload.h"
 #include "sim/mirror/mirror_workload.h"
 #include "sim/power/log_churn.h"
+#include "sim/registry/registry_workload.h"
 #include "sim/shares/share_workload.h"
 #include "sim/streams/streams_workload.h"
 #include "sim/tiered/tiered_workload.h"
@@ -65,6 +66,7 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
     workloads.push_back(std::make_unique<StreamsWorkload>(
         clients, StreamsWorkload::Options{replicas, configs, plan.transactions}));
   if (plan.mirror) workloads.push_back(make_mirror_workload(cluster, clients, configs));
+  if (plan.registry) workloads.push_back(make_registry_workload(cluster, clients));
   if (plan.tiered) workloads.push_back(make_tiered_workload(cluster, clients));
   if (plan.outages || plan.directories) workloads.push_back(std::make_unique<LogChurn>(clients, plan));
   return workloads;

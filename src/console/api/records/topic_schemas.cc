@@ -7,6 +7,7 @@
 
 #include "console/api/topic_lookup.h"
 #include "metadata/topic_names.h"
+#include "registry/access/subject_topic.h"
 
 namespace moldau::console {
 namespace {
@@ -60,9 +61,9 @@ bool TopicSchemas::is_administrator() {
 
 Status TopicSchemas::check_subjects(std::span<const std::string> subjects) {
   for (const std::string_view subject : subjects) {
-    const size_t hyphen = subject.rfind('-');
-    if (hyphen == std::string_view::npos) return {};
-    TRY_ASSIGN(const bool is_allowed, may_use(subject.substr(0, hyphen)));
+    const auto topic = registry::topic_of_subject(subject);
+    if (!topic) return {};
+    TRY_ASSIGN(const bool is_allowed, may_use(*topic));
     if (is_allowed) return {};
   }
   return fail(ErrorCode::kTopicAuthorizationFailed,

@@ -1,0 +1,41 @@
+// Candidate: the schema in the body of a request, and how it relates to the stored ones.
+#pragma once
+#include "registry/api/api_call.h"
+
+namespace moldau::registry {
+
+class Candidate {
+ public:
+  // Checks the form, the size and the references. It does not check that the schema is valid.
+  static Refusable<Candidate> read(const ApiCall& call);
+
+  const Schema& schema() const { return schema_; }
+  Refusable<void> check() const;
+  // An import takes each schema with which records can be read, because the other registry has accepted it.
+  Refusable<void> check_for_import() const;
+
+  // The last of `versions` that the request means. A request without metadata and rules also means a version that has some.
+  const Version* find_in(const Versions& versions) const;
+  // A new version keeps the metadata and rules of the one before, unless it has its own.
+  void inherit_from(const Version& previous);
+  std::optional<int32_t> known_id() const;
+
+  // Why it is incompatible at `level`; empty if it is compatible. A schema that cannot be compared is incompatible.
+  std::vector<std::string> conflicts_with(const Versions& older, std::string_view level) const;
+
+ private:
+  Candidate(const Store& store, Schema schema, SchemaSource source, bool ignores_order)
+      : store_(&store),
+        schema_(std::move(schema)),
+        source_(std::move(source)),
+        ignores_order_(ignores_order) {}
+  bool has_content_of(const Schema& stored) const;
+  bool inlines_references_of(const Schema& stored) const;
+
+  const Store* store_;
+  Schema schema_;
+  SchemaSource source_;
+  bool ignores_order_;  // of Protobuf's fields: the request has `normalize`
+};
+
+}  // namespace moldau::registry

@@ -1,0 +1,127 @@
+#include <fmt/format.h>
+
+#include "registry/api/candidate.h"
+#include "registry/api/handlers.h"
+
+namespace moldau::registry {
+namespace {
+
+// Clients write 0 or -1 for a number that they leave to the registry.
+std::optional<int32_t> given_number(const ApiCall& call, std::string_view name) {
+  const auto number = json::as_integer<int32_t>(json::find(&call.body, name));
+  return number > 0 ? number : std::nullopt;
+}
+
+Refusable<int32_t> number_after(int32_t last, std::string_view what) {
+  if (last < INT32_MAX) return last + 1;
+  return refuse(Code::kNotPermitted, fmt::format("All {} are used", what));
+}
+
+Refusable<int32_t> next_version(const ApiCall& call) {
+  const Versions all = call.store.versions_of(call.subject, Deleted::kIncluded);
+  return number_after(all.empty() ? 0 : all.back()->number, "versions of the subject");
+}
+
+json::Value registered(const Version& version) {
+  return json::Object{{"id", version.id}, {"version", version.number}};
+}
+
+json::Value add_version(ApiCall& call, const Candidate& candidate, int32_t number, int32_t id) {
+  Version added{call.subject, number, id, std::make_shared<const Schema>(candidate.schema())};
+  // Each version with an id has the same text, so the response for the id does not depend on which of them remain.
+  if (const Version* twin = call.store.first_with_id(id)) added.schema = twin->schema;
+  call.records.push_back(version_record(added));
+  call.highest_id = id;
+  return registered(added);
+}
+
+Handled import_schema(ApiCall& call, const Candidate& candidate, int32_t id) {
+  TRY(call.require_administrator());
+  const std::optional<int32_t> number = given_number(call, "version");
+  const Versions users = call.store.versions_with_id(id, Deleted::kIncluded);
+  for (const Version* user : users)
+    if (!user->schema->is_same_as(candidate.schema()))
+      return refuse(Code::kNotPermitted,
+                    fmt::format("Overwrite new schema with id {} is not permitted.", id));
+  for (const Version* user : users)
+    if (user->subject == call.subject && (number ? user->number == *number : !user->is_deleted))
+      return registered(*user);
+  if (number && call.store.version(call.subject, *number, Deleted::kIncluded))
+    return refuse(Code::kNotPermitted,
+                  fmt::format("Overwrite version {} of subject {} is not permitted.", *number, call.subject));
+  TRY(candidate.check_for_import());
+  TRY_ASSIGN(const int32_t chosen, number ? Refusable<int32_t>(*number) : next_version(call));
+  return add_version(call, candidate, chosen, id);
+}
+
+Handled add_new_version(ApiCall& call, Candidate& candidate, const Versions& live) {
+  TRY(call.require(authorizer::AclOperation::kWrite));
+  TRY(require_writable(call));
+  TRY(candidate.check());
+  TRY_ASSIGN(const int32_t number, next_version(call));
+  if (given_number(call, "version").value_or(number) != number)
+    return refuse(Code::kInvalidSchema, "Invalid schema: Version is not one more than previous version");
+  const std::string level = level_in_force(call.store, call.subject);
+  if (const auto conflicts = candidate.conflicts_with(live, level); !conflicts.empty())
+    return refuse(
+        Code::kIncompatible,
+        fmt::format(
+            "Schema being registered is incompatible with an earlier schema for subject \"{}\", at the "
+            "level {}: {}",
+            call.subject, level, fmt::join(conflicts, "; ")));
+  if (!live.empty()) candidate.inherit_from(*live.back());
+  const std::optional<int32_t> known = candidate.known_id();
+  TRY_ASSIGN(const int32_t id,
+             known ? Refusable<int32_t>(*known) : number_after(call.store.highest_id(), "ids"));
+  return add_version(call, candidate, number, id);
+}
+
+}  // namespace
+
+Handled look_up_schema(ApiCall& call) {
+  TRY_ASSIGN(const Candidate candidate, Candidate::read(call));
+  const Versions all = call.store.versions_of(call.subject, call.deleted());
+  if (const Version* found = candidate.find_in(all)) return describe_in_format(call, *found);
+  if (all.empty()) return no_such_subject(call.subject);
+  TRY(candidate.check());
+  return refuse(Code::kNoSchema, "Schema not found");
+}
+
+// Without a version in the path, it gives the verdict that a registration would get.
+Handled test_compatibility(ApiCall& call) {
+  Versions older = call.store.versions_of(call.subject, Deleted::kLeftOut);
+  if (!call.number.empty()) {
+    TRY_ASSIGN(const std::optional<int32_t> number, call.version_number());
+    const Version* named = number ? call.store.version(call.subject, *number, Deleted::kLeftOut) : nullptr;
+    if (number && !named) return no_such_version(call.number);
+    if (!older.empty()) older = {named ? named : older.back()};
+  }
+  TRY_ASSIGN(const Candidate candidate, Candidate::read(call));
+  std::vector<std::string> conflicts;
+  if (!candidate.find_in(older)) {
+    TRY(candidate.check());
+    conflicts = candidate.conflicts_with(older, level_in_force(call.store, call.subject));
+  }
+  json::Object response{{"is_compatible", conflicts.empty()}};
+  if (call.flag("verbose")) response["messages"] = json::array_of(conflicts);
+  return response;
+}
+
+// Each producer registers its schemas when it starts. If the subject has them already, that needs only the right to read it.
+Handled register_schema(ApiCall& call) {
+  TRY_ASSIGN(Candidate candidate, Candidate::read(call));
+  const std::optional<int32_t> id = given_number(call, "id");
+  const bool imports = mode_in_force(call.store, call.subject) == "IMPORT";
+  if (imports && id) return import_schema(call, candidate, *id);
+  const Versions live = call.store.versions_of(call.subject, Deleted::kLeftOut);
+  const Version* found = candidate.find_in(live);
+  if (found && id.value_or(found->id) == found->id &&
+      given_number(call, "version").value_or(found->number) == found->number)
+    return registered(*found);
+  if (imports || id)
+    return refuse(Code::kNotPermitted, fmt::format("Subject {} is not in {} mode", call.subject,
+                                                   imports ? "read-write" : "import"));
+  return add_new_version(call, candidate, live);
+}
+
+}  // namespace moldau::registry

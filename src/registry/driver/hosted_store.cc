@@ -1,0 +1,191 @@
+#include "registry/driver/hosted_store.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+#include "api/audit/audited_call.h"
+#include "base/escape.h"
+#include "metadata/topic_names.h"
+#include "registry/driver/replies.h"
+#include "security/audit/driver/audit_log.h"
+
+namespace moldau::registry {
+namespace {
+
+constexpr size_t kMaxQueuedJobs = 4096;
+constexpr size_t kMaxNamedIds = 20;
+constexpr Duration kRecordRetry = std::chrono::milliseconds(500);
+
+audit::Event audit_of(const ports::RegistryCall& call, const Outcome& outcome) {
+  audit::Event event{.action = std::string(outcome.action),
+                     .resource = outcome.subject.empty() ? "registry" : "subject:" + outcome.subject,
+                     .result = std::string(audit::kOk)};
+  if (call.client) event.actor = api::actor_of(*call.client, call.client_id);
+  event.actor.forwarded = call.is_forwarded;
+  if (outcome.is_denial()) {
+    event.kind = audit::Kind::kDenial;
+    event.result = "DENIED";
+    return event;
+  }
+  // The response to a change names what was changed, but never has a schema's text.
+  event.details = json::serialize(
+      json::Object{{"request", call.method + ' ' + call.target.substr(0, audit::kMaxTextBytes)},
+                   {"response", outcome.body.substr(0, audit::kMaxTextBytes)}});
+  return event;
+}
+
+Outcome serve_call(const Store& store, const Permissions& permissions, const ports::RegistryCall& call) {
+  return serve_api(store, permissions, {call.method, call.target, call.body});
+}
+
+}  // namespace
+
+HostedStore::HostedStore(Parts parts, const ShardIdentity& identity)
+    : p_(std::move(parts)), lane_(*p_.runtime.lanes()[identity.lane]), loaded_end_(identity.log_end) {}
+
+// ---- requests
+
+void HostedStore::execute(ShardOperation& operation, ports::RegistryCall call, Permissions permissions,
+                          Reply reply) {
+  const Work work = work_of(store_, {call.method, call.target, call.body});
+  Job job{std::make_shared<const ports::RegistryCall>(std::move(call)), std::move(permissions),
+          std::move(reply)};
+  if (work == Work::kLookup) {
+    Outcome outcome = serve_call(store_, job.permissions, *job.call);
+    return finish(operation, std::move(job), std::move(outcome));
+  }
+  Queue& queue = work == Work::kWrite ? writes_ : reads_;
+  if (queue.size() >= kMaxQueuedJobs)
+    return operation.respond<ports::RegistryReply>(
+        std::move(job.reply),
+        reply_of({Code::kUnavailable, "The schema registry is handling too many requests. Try again."}));
+  queue.push_back(std::move(job));
+  if (queue.size() == 1) start_first(operation, queue);
+}
+
+void HostedStore::start_first(ShardOperation& operation, Queue& queue) {
+  const Job& first = queue.front();
+  p_.runtime.pool().call(
+      lane_,
+      [store = store_, permissions = first.permissions, call = first.call] {
+        return serve_call(store, permissions, *call);
+      },
+      [this, &queue, later = operation.scheduler()](Outcome outcome) {
+        later([this, &queue, outcome = std::move(outcome)](ShardOperation& next) mutable {
+          Job job = std::move(queue.front());
+          queue.pop_front();
+          finish(next, std::move(job), std::move(outcome));
+          if (!queue.empty()) start_first(next, queue);
+        });
+      });
+}
+
+void HostedStore::finish(ShardOperation& operation, Job job, Outcome outcome) {
+  if (outcome.records.empty()) {
+    if (p_.audit && outcome.is_denial()) p_.audit->write_or_count(audit_of(*job.call, outcome));
+    return operation.respond<ports::RegistryReply>(
+        std::move(job.reply), ports::RegistryReply{outcome.status, std::move(outcome.body)});
+  }
+  // Followers and mirrors fetch a batch of any size, and one schema may exceed the default of max.message.bytes.
+  const ErrorCode refused =
+      operation.append({.records = std::move(outcome.records), .replay = true, .any_size = true});
+  if (refused == ErrorCode::kNotLeaderOrFollower || refused == ErrorCode::kNotEnoughReplicas)
+    return operation.respond<ports::RegistryReply>(std::move(job.reply), fail(refused));
+  if (refused != ErrorCode::kNone)
+    return operation.respond<ports::RegistryReply>(
+        std::move(job.reply),
+        reply_of({Code::kStoreError,
+                  fmt::format("The change cannot be written to _schemas: {}", error_name(refused))}));
+  record_at_.reset();
+  report_problem();
+  // The shard may be gone when this runs.
+  operation.when_committed([audit = audit_of(*job.call, outcome), log = p_.audit, job = std::move(job),
+                            body = std::move(outcome.body)](ErrorCode error) mutable {
+    if (error != ErrorCode::kNone) audit.result = error_name(ErrorCode::kRequestTimedOut);
+    if (log) log->write(std::move(audit));
+    if (error == ErrorCode::kNone) return job.reply(ports::RegistryReply{200, std::move(body)});
+    job.reply(is_repeatable(*job.call) ? Result<ports::RegistryReply>(fail(error)) : unknown_outcome());
+  });
+}
+
+// ---- the log
+
+Status HostedStore::replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId /*producer*/) {
+  store_.replay(as_text(key), value ? std::optional(as_text(*value)) : std::nullopt, offset);
+  replayed_end_ = offset + int64_t{1};
+  return {};
+}
+
+// Each batch ends with the highest id. So only the loss of the log's end can free an id, and compaction never removes that end.
+void HostedStore::on_loaded(ShardOperation& operation, const ImageChange& change) {
+  const TopicImage* topic = change.image->topic(kSchemasTopic);
+  const PartitionRegistration* partition = topic ? topic->partition(PartitionId(0)) : nullptr;
+  const std::string stored_suspension = store_.suspension();
+  if (partition && partition->recovery_state == LeaderRecoveryState::kRecovering)
+    suspend("its leader was elected uncleanly");
+  else if (replayed_end_ < loaded_end_)
+    suspend(fmt::format("its last records, from offset {} on, are missing", replayed_end_.value));
+  if (!store_.has_contexts() &&
+      (store_.suspension() != stored_suspension || !store_.has_recorded_highest_id()))
+    on_deadline(operation);
+  p_.runtime.logger().info(
+      "registry", fmt::format("this broker now leads the schema registry: {} versions, highest id {}",
+                              store_.version_count(), store_.highest_id()));
+  warn_of_foreign_records();
+  report_problem();
+}
+
+// The append fails while too few replicas are in sync.
+void HostedStore::on_deadline(ShardOperation& operation) {
+  const ErrorCode refused = operation.append(
+      {.records = {highest_id_record(store_.highest_id(), store_.suspension())}, .replay = true});
+  record_at_ = refused == ErrorCode::kNone ? std::nullopt : std::optional(operation.now().now + kRecordRetry);
+}
+
+void HostedStore::suspend(std::string_view reason) {
+  const CoordinatorRecord record = highest_id_record(store_.highest_id(), reason);
+  store_.replay(record.key, record.value, loaded_end_);
+}
+
+void HostedStore::on_unloaded() {
+  for (Queue* queue : {&reads_, &writes_})
+    for (Job& job : std::exchange(*queue, {})) job.reply(fail(ErrorCode::kNotCoordinator));
+  p_.on_problem("");
+}
+
+// ---- for the operator
+
+void HostedStore::warn_of_foreign_records() const {
+  std::set<int32_t> ambiguous;
+  size_t guids = 0;
+  for (const Version* version : store_.versions_with_prefix("", Deleted::kIncluded)) {
+    if (!version->guid.empty()) ++guids;
+    if (ambiguous.size() < kMaxNamedIds &&
+        version->schema->fingerprint != store_.first_with_id(version->id)->schema->fingerprint)
+      ambiguous.insert(version->id);
+  }
+  if (!ambiguous.empty())
+    p_.runtime.logger().warn("registry", fmt::format("in _schemas, each of these ids names different "
+                                                     "schemas: {}. A lookup gets the schema of the subject "
+                                                     "that it names, or else of the first subject",
+                                                     fmt::join(ambiguous, ", ")));
+  if (guids > 0)
+    p_.runtime.logger().warn(
+        "registry",
+        fmt::format(
+            "{} versions in _schemas have a GUID, which this registry cannot look up. Records that carry a "
+            "GUID in place of an id cannot be decoded",
+            guids));
+}
+
+void HostedStore::report_problem() {
+  std::string problem = escape_controls(problem_of(store_));
+  if (problem == problem_) return;
+  problem_ = problem;
+  if (!problem.empty()) p_.runtime.logger().error("registry", problem);
+  p_.on_problem(std::move(problem));
+}
+
+}  // namespace moldau::registry

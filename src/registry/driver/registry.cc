@@ -1,0 +1,95 @@
+#include "registry/driver/registry.h"
+
+#include <fmt/format.h>
+
+#include "metadata/schemas_topic.h"
+
+namespace moldau::registry {
+namespace {
+
+std::string why_not_served(BrokerId self, ErrorCode error) {
+  switch (error) {
+    case ErrorCode::kCoordinatorLoadInProgress:
+      return fmt::format("Broker {} is still loading _schemas.", self.value);
+    case ErrorCode::kNotEnoughReplicas:
+    case ErrorCode::kCoordinatorNotAvailable: return "Too few replicas of _schemas are in sync.";
+    default: return "The leader of _schemas is changing.";
+  }
+}
+
+}  // namespace
+
+Registry::Registry(Parts parts)
+    : p_(std::move(parts)),
+      lane_(*p_.runtime.lanes().back()),
+      shards_({p_.runtime, p_.partitions, p_.self, std::string(kSchemasTopic), "", {}},
+              [this](const ShardIdentity& identity) {
+                return std::make_unique<HostedStore>(
+                    HostedStore::Parts{p_.runtime, p_.audit, setter_of(of_shard_)}, identity);
+              }),
+      router_({{{lane_, p_.peers, [this] { return &p_.images.current(lane_); }, p_.inter_broker_listener,
+                 fmt::format("broker-{}-registry", p_.self.value)},
+                p_.runtime.logger(),
+                p_.controller,
+                p_.replication_factor},
+               p_.self,
+               p_.may_turn_on,
+               [this](ports::RegistryCall call, Done done) { serve_here(std::move(call), std::move(done)); },
+               setter_of(of_takeover_)}) {}
+
+std::function<void(std::string)> Registry::setter_of(std::string& problem) {
+  return [&home = p_.runtime.control_lane(), &problem](std::string text) {
+    home.run([&problem, text = std::move(text)] { problem = text; });
+  };
+}
+
+// While the registry is off, _schemas is another registry's topic. The shard then sees an image without it, and is not loaded.
+void Registry::apply(const ImageChange& change) {
+  const bool is_on = is_registry_on(*change.image);
+  if (is_on)
+    shards_.apply(change);
+  else if (follows_topic_)
+    shards_.apply({std::make_shared<const ClusterImage>(), change.delta});
+  follows_topic_ = is_on;
+  if (has_started_) start();
+}
+
+void Registry::start() {
+  has_started_ = true;
+  if (p_.may_turn_on) lane_.post([this] { router_.watch_topic(); });
+}
+
+void Registry::close() {
+  has_started_ = false;
+  lane_.run([this] { router_.close(); });
+  shards_.close([] {});
+}
+
+std::vector<std::string> Registry::problems() const {
+  std::vector<std::string> messages{of_shard_, of_takeover_};
+  std::erase(messages, "");
+  return messages;
+}
+
+void Registry::execute(ports::RegistryCall call, Done done) {
+  lane_.run([this, call = std::move(call), done = std::move(done)]() mutable {
+    call.is_forwarded ? serve_here(std::move(call), std::move(done))
+                      : router_.route(std::move(call), std::move(done));
+  });
+}
+
+void Registry::serve_here(ports::RegistryCall call, Done done) {
+  Permissions permissions = call.client ? p_.permissions_of(lane_, *call.client) : Permissions();
+  shards_.start<ports::RegistryReply>(
+      lane_, shards_.place_of(lane_, ""),
+      [call = std::move(call), permissions = std::move(permissions)](
+          HostedStore& shard, ShardOperation& operation, HostedStore::Reply reply) mutable {
+        shard.execute(operation, std::move(call), std::move(permissions), std::move(reply));
+      },
+      [self = p_.self, done = std::move(done)](Result<ports::RegistryReply> reply) mutable {
+        if (reply) return done(std::move(reply));
+        done(fail(ErrorCode::kNotCoordinator, why_not_served(self, reply.error().code)));
+      });
+}
+
+}  // namespace moldau::registry

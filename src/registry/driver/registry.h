@@ -1,0 +1,52 @@
+// Registry: a broker's part of the schema registry. While the registry is on, every broker can lead it and forward to it, whether
+// or not the broker has the HTTP listener.
+// Owner: the control lane. The router belongs to the last data lane, and the shard to the lane of its partition.
+#pragma once
+#include "coordinator/runtime/coordinator_runtime.h"
+#include "ports/images.h"
+#include "registry/driver/hosted_store.h"
+#include "registry/driver/registry_router.h"
+
+namespace moldau::registry {
+
+class Registry final : public ports::RegistryPort {
+ public:
+  struct Parts {
+    io::Runtime& runtime;
+    Partitions& partitions;
+    ports::ImagesPort& images;
+    ports::PeersPort& peers;
+    ports::ControllerPort& controller;
+    audit::AuditLog* audit;                                                      // may be null
+    std::function<Permissions(io::Lane&, const ports::Client&)> permissions_of;  // on that lane
+    BrokerId self;
+    std::string inter_broker_listener;
+    int16_t replication_factor;  // of a new _schemas
+    bool may_turn_on;            // this broker has the listener
+  };
+
+  explicit Registry(Parts parts);
+
+  io::Lane& lane() const { return lane_; }  // the router's
+  // After the change was applied to the partitions.
+  void apply(const ImageChange& change);
+  void start();  // the broker is running
+  void close();
+  std::vector<std::string> problems() const;  // for the health check
+
+  void execute(ports::RegistryCall call, Done done) override;
+
+ private:
+  void serve_here(ports::RegistryCall call, Done done);
+  std::function<void(std::string)> setter_of(std::string& problem);
+
+  const Parts p_;
+  io::Lane& lane_;
+  std::string of_shard_, of_takeover_;  // problems; empty: none
+  bool has_started_ = false;
+  bool follows_topic_ = false;
+  CoordinatorRuntime<HostedStore> shards_;
+  RegistryRouter router_;
+};
+
+}  // namespace moldau::registry

@@ -1,0 +1,150 @@
+#include "registry/driver/registry_router.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "metadata/schemas_topic.h"
+#include "protocol/messages/call_registry.h"
+#include "registry/driver/replies.h"
+
+namespace moldau::registry {
+namespace {
+
+constexpr Duration kRoutingPatience = std::chrono::seconds(8);  // most clients wait 10 s or longer
+constexpr Duration kForwardTimeout = std::chrono::seconds(20);
+constexpr Duration kRoutingBackoff = std::chrono::milliseconds(20);
+constexpr Duration kTakeoverInterval = std::chrono::milliseconds(250);
+constexpr Duration kCacheLifetime =
+    std::chrono::seconds(10);  // so long may another broker serve a permanently deleted id
+constexpr size_t kMaxCacheBytes = 4 << 20;
+constexpr size_t kMaxWaitingCalls = 4096;
+
+// Empty if the response is not cached.
+std::string cache_key(const ports::RegistryCall& call) {
+  constexpr std::string_view kPrefix = "/schemas/ids/";
+  const std::string_view path = std::string_view(call.target).substr(0, call.target.find('?'));
+  if (call.method != "GET" || !call.client || !path.starts_with(kPrefix) ||
+      path.substr(kPrefix.size()).contains('/') || call.target.contains("fetchMaxId"))
+    return {};
+  const ports::Principal& principal = call.client->principal;
+  return fmt::format("{} {} {} {}:{}", call.target.size(), call.target, call.client->address.host,
+                     principal.type, principal.name);
+}
+
+ports::Kept<protocol::CallRegistryRequest> forwarded_request(const ports::RegistryCall& call) {
+  ports::Kept<protocol::CallRegistryRequest> request;
+  request.message.method = request.arena.keep(call.method);
+  request.message.target = request.arena.keep(call.target);
+  request.message.body = as_bytes(request.arena.keep(call.body));
+  request.message.is_forwarded = true;
+  request.message.client_id = request.arena.keep(call.client_id);
+  if (!call.client) return request;
+  request.message.principal_type = request.arena.keep(call.client->principal.type);
+  request.message.principal_name = request.arena.keep(call.client->principal.name);
+  request.message.client_host = request.arena.keep(call.client->address.host);
+  return request;
+}
+
+}  // namespace
+
+RegistryRouter::RegistryRouter(Parts parts)
+    : p_(std::move(parts)), lane_(p_.takeover.links.lane), takeover_(p_.takeover) {}
+
+void RegistryRouter::route(ports::RegistryCall call, Done done) {
+  if (!lifetime_.watch().alive()) return;
+  if (call.method == "DELETE") cache_ = {};
+  attempt({std::move(call), std::move(done), lane_.clock().now() + kRoutingPatience});
+}
+
+void RegistryRouter::watch_topic() {
+  if (!p_.may_turn_on || !lifetime_.watch().alive()) return;
+  const bool is_due = !is_registry_on(image()) && image().topic(kSchemasTopic) != nullptr;
+  p_.on_obstacle(is_due ? takeover_.obstacle() : "");
+  if (!is_due) return takeover_timer_.cancel();
+  takeover_.advance();
+  takeover_timer_ = lane_.after(kTakeoverInterval, [this] { watch_topic(); });
+}
+
+void RegistryRouter::close() {
+  lifetime_.end();
+  retry_timer_.cancel();
+  takeover_timer_.cancel();
+  takeover_.close();
+  links_.clear();
+  waiting_.clear();
+}
+
+void RegistryRouter::attempt(Pending pending) {
+  const TopicImage* topic = image().topic(kSchemasTopic);
+  if (!is_registry_on(image()) && !p_.may_turn_on)
+    return pending.done(reply_of(
+        {Code::kOff,
+         "The schema registry is off. To turn it on, set moldau.schema.registry.listener on the brokers."}));
+  if (!is_registry_on(image()) || !topic) {
+    takeover_.advance();
+    return retry_later(std::move(pending), takeover_.obstacle().empty() ? "The schema registry is starting."
+                                                                        : takeover_.obstacle());
+  }
+  const BrokerId leader = topic->partition(PartitionId(0))->leader;
+  if (leader != p_.self) {
+    const auto& cached = fresh_cache().bodies;
+    if (const auto found = cached.find(cache_key(pending.call)); found != cached.end())
+      return pending.done(ports::RegistryReply{200, found->second});
+    if (net::address_of(image(), leader, p_.takeover.links.listener))
+      return forward(leader, std::move(pending));
+    return retry_later(std::move(pending), "The topic _schemas has no leader.");
+  }
+  ports::RegistryCall copy = pending.call;
+  p_.serve_here(
+      std::move(copy),
+      lifetime_.guard([this, pending = std::move(pending)](Result<ports::RegistryReply> reply) mutable {
+        if (reply) return pending.done(std::move(reply));
+        retry_later(std::move(pending), reply.error().message);
+      }));
+}
+
+void RegistryRouter::forward(BrokerId leader, Pending pending) {
+  net::BrokerLink& link =
+      links_.try_emplace({leader, pending.call.method == "GET"}, p_.takeover.links, leader).first->second;
+  auto request = forwarded_request(pending.call);
+  ports::ask(link, std::move(request), kForwardTimeout,
+             [this, leader, pending = std::move(pending)](
+                 const Result<ports::Replied<protocol::CallRegistryResponse>>& response) mutable {
+               if (!response && !is_repeatable(pending.call)) return pending.done(unknown_outcome());
+               if (!response)
+                 return retry_later(
+                     std::move(pending),
+                     fmt::format("Broker {}, which leads _schemas, does not respond.", leader.value));
+               const protocol::CallRegistryResponse& message = response->message;
+               if (const auto error = static_cast<ErrorCode>(message.error_code); error != ErrorCode::kNone)
+                 return retry_later(std::move(pending),
+                                    std::string(message.error_message.value_or(error_name(error))));
+               ports::RegistryReply reply{message.status, std::string(as_text(message.body))};
+               if (std::string key = cache_key(pending.call);
+                   !key.empty() && reply.status == 200 && fresh_cache().bytes < kMaxCacheBytes) {
+                 cache_.bytes += key.size() + reply.body.size();
+                 cache_.bodies.emplace(std::move(key), reply.body);
+               }
+               pending.done(std::move(reply));
+             });
+}
+
+void RegistryRouter::retry_later(Pending pending, std::string cause) {
+  if (lane_.clock().now() >= pending.deadline || waiting_.size() >= kMaxWaitingCalls)
+    return pending.done(reply_of({Code::kUnavailable, std::move(cause)}));
+  waiting_.push_back(std::move(pending));
+  if (waiting_.size() > 1) return;
+  retry_timer_ = lane_.after(kRoutingBackoff, [this] {
+    for (Pending& each : std::exchange(waiting_, {})) attempt(std::move(each));
+  });
+}
+
+RegistryRouter::IdCache& RegistryRouter::fresh_cache() {
+  const Instant now = lane_.clock().now();
+  if (now >= cache_.expires || !cache_.acls.same_as(image().security().acls))
+    cache_ = {.expires = now + kCacheLifetime, .acls = image().security().acls};
+  return cache_;
+}
+
+}  // namespace moldau::registry

@@ -1,0 +1,66 @@
+// RegistryRouter: brings each call to the leader of _schemas, and repeats it through a change of leader.
+//
+// Invariants
+//   NeverFalselyMissing  only the leader's shard says what exists. If none responds in time, the status is 503
+//   DeletesOnce          a deletion that may have reached a leader is not sent again
+//
+// Owner: one data lane.
+#pragma once
+#include <map>
+#include <vector>
+
+#include "ports/registry.h"
+#include "registry/driver/takeover.h"
+
+namespace moldau::registry {
+
+class RegistryRouter {
+ public:
+  using Done = ports::RegistryPort::Done;
+  struct Parts {
+    Takeover::Parts takeover;
+    BrokerId self;
+    bool may_turn_on;                                           // this broker has the registry's listener
+    std::function<void(ports::RegistryCall, Done)> serve_here;  // fails if the call may be repeated
+    std::function<void(std::string)> on_obstacle;  // gets Takeover::obstacle() while the takeover goes on
+  };
+
+  explicit RegistryRouter(Parts parts);
+
+  void route(ports::RegistryCall call, Done done);
+  // Takes over an existing _schemas without waiting for a call. Call it for each image.
+  void watch_topic();
+  void close();
+
+ private:
+  struct Pending {
+    ports::RegistryCall call;
+    Done done;
+    Instant deadline;
+  };
+  // The leader's responses to lookups by id, each for the caller that got it.
+  struct IdCache {
+    std::map<std::string, std::string> bodies;
+    size_t bytes = 0;
+    Instant expires{};
+    PersistentMap<Uuid, StandardAcl> acls;
+  };
+
+  const ClusterImage& image() const { return *p_.takeover.links.image(); }
+  void attempt(Pending pending);
+  void forward(BrokerId leader, Pending pending);
+  void retry_later(Pending pending, std::string cause);
+  IdCache& fresh_cache();
+
+  const Parts p_;
+  io::Lane& lane_;
+  Takeover takeover_;
+  std::map<std::pair<BrokerId, bool>, net::BrokerLink>
+      links_;  // true: for GET, which should not wait behind a slow check
+  std::vector<Pending> waiting_;
+  io::Timer retry_timer_, takeover_timer_;
+  IdCache cache_;
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau::registry

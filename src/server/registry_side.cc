@@ -1,0 +1,82 @@
+#include "server/registry_side.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "net/login/listener_mechanisms.h"
+#include "registry/driver/registry.h"
+#include "registry/listener/registry_listener.h"
+
+namespace moldau::server {
+namespace {
+
+registry::Registry::Parts registry_parts(const RegistrySide::Parts& parts) {
+  const auto permissions_of = [authorization = parts.authorization](io::Lane& lane,
+                                                                    const ports::Client& client) {
+    if (!authorization) return registry::Permissions();
+    const authorizer::Sender sender{client.principal.type, client.principal.name, client.address.host};
+    return registry::Permissions(authorization->decisions(lane).snapshot(), sender.requester());
+  };
+  const NodeOptions& options = parts.options;
+  return {parts.runtime,
+          parts.partitions,
+          parts.images,
+          parts.peers,
+          parts.controller,
+          parts.audit,
+          permissions_of,
+          options.node_id,
+          options.inter_broker_listener_name,
+          static_cast<int16_t>(options.integer("offsets.topic.replication.factor")),
+          options.registry_listener.has_value()};
+}
+
+}  // namespace
+
+RegistrySide::RegistrySide(const Parts& parts, std::function<void(const Error&)> on_failed)
+    : registry_(std::make_unique<registry::Registry>(registry_parts(parts))) {
+  const std::optional<Listener>& wanted = parts.options.registry_listener;
+  if (!wanted) return;
+  const std::vector<Listener>& listeners = parts.options.listeners;
+  const auto index =
+      static_cast<size_t>(std::ranges::find(listeners, wanted->name, &Listener::name) - listeners.begin());
+  listener_ = std::make_unique<registry::RegistryListener>(registry::RegistryListener::Parts{
+      parts.runtime, registry_->lane(), *registry_, parts.images, parts.audit, wanted->name,
+      parts.security.of_listener(index), parts.security.sasl_of_listener(index), parts.max_connections});
+  listener_->listen(
+      wanted->address, [this, on_failed = std::move(on_failed)](const io::IoResult<io::Endpoint>& bound) {
+        if (bound)
+          bound_ = *bound;
+        else
+          on_failed({ErrorCode::kInvalidConfig,
+                     fmt::format("{}: {}. Stop the process that uses the address, or set another address.",
+                                 kRegistryListenerKey, bound.error().message)});
+      });
+}
+
+RegistrySide::~RegistrySide() = default;
+
+void RegistrySide::apply(const ImageChange& change) {
+  registry_->apply(change);
+}
+
+void RegistrySide::open() {
+  registry_->start();
+  if (listener_) listener_->open();
+}
+
+void RegistrySide::close() {
+  if (listener_) listener_->stop();
+  registry_->close();
+}
+
+ports::RegistryPort& RegistrySide::port() {
+  return *registry_;
+}
+
+std::vector<std::string> RegistrySide::problems() const {
+  return registry_->problems();
+}
+
+}  // namespace moldau::server
