@@ -35,6 +35,12 @@ TEST(LeaderLease, DoesNotTakeAnIdleLaneForAPausedOne) {
   EXPECT_EQ(lease.needs_fetch_after(second(120), kMaxSilence), second(120) - kMaxSilence);
 }
 
+TEST(LinkReturn, IgnoresTheFetchesThatArriveJustAfterACut) {
+  LinkReturn link;
+  EXPECT_EQ(link.needs_fetch_after(second(120)), second(120) + kMaxMessageDelay);
+  EXPECT_EQ(link.needs_fetch_after(second(122)), second(120) + kMaxMessageDelay);
+}
+
 TEST(HeartbeatLease, IgnoresTheResponsesThatArriveJustAfterAGap) {
   HeartbeatLease lease(std::chrono::seconds(2), std::chrono::seconds(9));
   EXPECT_EQ(lease.on_response(second(100)), second(104));

@@ -1,4 +1,4 @@
-// The proof that a broker's leaders have no successors (docs/internals/degraded-brokers.md). Neither class reads a clock.
+// The proof that a broker's leaders have no successors (docs/internals/degraded-brokers.md). No class here reads a clock.
 #pragma once
 #include <algorithm>
 #include <atomic>
@@ -58,6 +58,20 @@ class LeaderLease {
   std::atomic<Instant> end_{Instant::max()};
   Instant last_awake_ = Instant::min();
   Instant awake_since_ = Instant::min();
+};
+
+// LinkReturn: how recent a follower's fetch must be for a leader that is cut off. When the network returns, it first delivers
+// the fetches from before the cut, although their senders may have had another leader for long. Owner: the partition's lane.
+class LinkReturn {
+ public:
+  // Call it while followers seem to fetch again. The leader needs a fetch from after the result.
+  Instant needs_fetch_after(Instant now) {
+    returned_at_ = std::min(returned_at_, now);
+    return returned_at_ + kMaxMessageDelay;
+  }
+
+ private:
+  Instant returned_at_ = Instant::max();
 };
 
 }  // namespace moldau

@@ -87,6 +87,7 @@ void PartitionRole::abandon_waits() {
 
 void PartitionRole::set_cut_off(bool cut_off) {
   if (std::exchange(is_cut_off_, cut_off) || !cut_off) return;
+  link_return_ = {};
   abandon_waits();
   watches_.wake_consumers();
   watches_.tell_listeners();
@@ -102,7 +103,11 @@ bool PartitionRole::is_deserted_since(Instant since) {
 }
 
 bool PartitionRole::is_deserted() {
-  return is_deserted_since(host_.lane.clock().now() - max_silence());
+  const Instant now = host_.lane.clock().now();
+  const bool is_silent = is_deserted_since(now - max_silence());
+  if (is_cut_off_ && !is_silent) return is_deserted_since(link_return_.needs_fetch_after(now));
+  link_return_ = {};
+  return is_silent;
 }
 
 bool PartitionRole::may_be_replaced() {

@@ -82,6 +82,7 @@ class PartitionRole {
   PartitionDefence defence_;
   LeaderEpoch epoch_ = kNoLeaderEpoch;
   BrokerId leader_id_ = kNoBroker;
+  LinkReturn link_return_;
   bool is_cut_off_ = false;
   std::optional<Leader> leader_;
   Offset high_watermark_{0};  // while not leading
