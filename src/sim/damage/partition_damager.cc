@@ -141,7 +141,7 @@ void PartitionDamager::flip_bit(const Replica& replica, const StoredBatch& batch
   const int64_t base = BatchHeader(bytes.data()).base_offset().value;
   const bool follows = &batch == &batches.front() ? base >= 0 : base > (&batch - 1)->last;
   // After a crash, the last batch of a compacted log may follow a gap of any size.
-  const bool is_compacted = ledger_.name().starts_with("__") || ledger_.name().starts_with(kKeyedTopic);
+  const bool is_compacted = ledger_.name().starts_with('_') || ledger_.name().starts_with(kKeyedTopic);
   const int64_t end = is_compacted ? INT64_MAX : ledger_.replicas().at(replica.broker).log_end;
   const int64_t next = &batch == &batches.back() ? end : (&batch + 1)->base;
   if (base != batch.base && follows && base < next - (batch.last - batch.base))

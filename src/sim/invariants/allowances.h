@@ -28,6 +28,7 @@ enum class Allowance : uint8_t {
   kRestartedSegment,
   kClockSkew,
   kSharedQuota,
+  kSuspendedRegistry,
 };
 
 inline constexpr auto kAllowanceNames = std::to_array<std::string_view>({
@@ -49,8 +50,9 @@ inline constexpr auto kAllowanceNames = std::to_array<std::string_view>({
     "restarted segment",
     "clock skew",
     "shared quota",
+    "suspended registry",
 });
-static_assert(kAllowanceNames.size() == static_cast<size_t>(Allowance::kSharedQuota) + 1);
+static_assert(kAllowanceNames.size() == static_cast<size_t>(Allowance::kSuspendedRegistry) + 1);
 
 inline constexpr std::string_view kAllowancePrefix = "allowance: ";  // of the counters
 

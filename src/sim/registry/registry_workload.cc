@@ -7,6 +7,7 @@
 #include "http/client/client.h"
 #include "metadata/topic_names.h"
 #include "sim/clients/topic_requests.h"
+#include "sim/invariants/allowances.h"
 #include "sim/registry/registry_ledger.h"
 
 namespace moldau::sim {
@@ -84,6 +85,7 @@ class RegistryWorkload final : public Workload {
       return stalled("its clients do not end");
     erase_the_highest_id();
     const json::Value before = insist({"GET", std::string(kListingPath)});
+    if (!world_.report.clean()) return;
     ledger_.on_listing(before, ledger_.kept_ids().size());
     replace_the_leader();
     const json::Value after = insist({"GET", std::string(kListingPath)});
@@ -152,12 +154,21 @@ class RegistryWorkload final : public Workload {
     });
   }
 
-  // As the operator. Only a rebuilt quorum elects leaders for a synced topic without knowing that they are complete.
+  void excuse_suspension(const json::Value& refusal) {
+    const ClusterPlan& plan = cluster_.plan();
+    if (plan.recovery || plan.damage || plan.loses_disks())
+      return allow(world_.rare, Allowance::kSuspendedRegistry);
+    world_.report.violate("registry: liveness", json::serialize(refusal));
+  }
+
+  RegistryRequest resumption() const {
+    return {"PUT", "/moldau/next-id", json::Object{{"nextId", ledger_.highest_id() + 1000}}};
+  }
+
+  // As the operator.
   void resume(RegistryCaller& caller, const json::Value& refusal) {
-    if (!cluster_.plan().recovery) world_.report.violate("registry: liveness", json::serialize(refusal));
-    world_.rare.met("registry: an operator resumes it");
-    caller.send({"PUT", "/moldau/next-id", json::Object{{"nextId", ledger_.highest_id() + 1000}}},
-                [this, &caller](int /*status*/, const json::Value& /*body*/) { step(caller); });
+    excuse_suspension(refusal);
+    caller.send(resumption(), [this, &caller](int /*status*/, const json::Value& /*body*/) { step(caller); });
   }
 
   // ---- after the faults
@@ -174,6 +185,11 @@ class RegistryWorkload final : public Workload {
     std::function<void()> attempt = [&] {
       callers_.front().send(request, [&](int status, const json::Value& body) {
         last = body;
+        if (json::serialize(body).contains("schema resume")) {
+          excuse_suspension(body);
+          return callers_.front().send(resumption(),
+                                       [&](int /*status*/, const json::Value& /*body*/) { attempt(); });
+        }
         if (status == 0 || status >= 500) return attempt();
         result = body;
       });

@@ -105,7 +105,7 @@ void CheckedFetcher::add_partition() {
     return std::ranges::find(list, wanted, &Assigned::name) != list.end();
   };
   // Compaction leaves gaps in these topics.
-  if (name.topic.starts_with("__") || name.topic.starts_with(kKeyedTopic) || has_it(assigned_, name) ||
+  if (name.topic.starts_with('_') || name.topic.starts_with(kKeyedTopic) || has_it(assigned_, name) ||
       has_it(dropped_, name))
     return;
   const ReplicaState::Role role = replica(name).role;
