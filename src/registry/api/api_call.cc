@@ -97,6 +97,7 @@ Refusable<std::string> read_subject(std::string_view given) {
   if (given.starts_with(":.") || given.starts_with(":*:")) return invalid("This registry has no contexts.");
   if (given.empty() || given.size() > kMaxSubjectLength)
     return invalid(fmt::format("A subject has 1 to {} bytes.", kMaxSubjectLength));
+  if (given == "." || fmt::format("/{}/", given).contains("/../")) return invalid("A URL cannot name it.");
   if (!is_utf8(given) || escape_controls(given) != given)
     return invalid("A subject is UTF-8 without control characters.");
   return std::string(given);

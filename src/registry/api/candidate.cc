@@ -77,12 +77,22 @@ Refusable<Candidate> Candidate::read(const ApiCall& call) {
                    call.flag("normalize") || normalizes(call.store, call.subject));
 }
 
-Refusable<void> Candidate::check() const {
-  return as_schema_refusal(check_new_schema(source_));
+Schema Candidate::to_store() const {
+  Schema stored = schema_;
+  if (stored.type == SchemaType::kProtobuf) stored.text = proto::form_to_store(stored.text);
+  return stored;
 }
 
-Refusable<void> Candidate::check_for_import() const {
-  if (schema_.type == SchemaType::kProtobuf) return check();
+Refusable<void> Candidate::check(const Versions& older) const {
+  const Status checked = check_new_schema(source_);
+  if (checked || older.empty()) return as_schema_refusal(checked);
+  const auto latest = source_of(*store_, *older.back()->schema);
+  return latest && !check_new_schema(*latest) ? check_leniently() : as_schema_refusal(checked);
+}
+
+Refusable<void> Candidate::check_leniently() const {
+  // A codec needs a message, but a file may declare only enums.
+  if (schema_.type == SchemaType::kProtobuf) return as_schema_refusal(check_new_schema(source_));
   const auto codec = compile_schema(source_);
   return as_schema_refusal(codec ? Status() : std::unexpected(codec.error()));
 }

@@ -10,9 +10,12 @@ class Candidate {
   static Refusable<Candidate> read(const ApiCall& call);
 
   const Schema& schema() const { return schema_; }
-  Refusable<void> check() const;
-  // An import takes each schema with which records can be read, because the other registry has accepted it.
-  Refusable<void> check_for_import() const;
+  Schema to_store() const;
+  // It must follow its format's specification, unless the last of `older` does not either. Other registries accept such
+  // schemas, for example with a default of the wrong type, and their subjects must be able to change after a takeover.
+  Refusable<void> check(const Versions& older) const;
+  // Records can be read with it. That is enough for an import.
+  Refusable<void> check_leniently() const;
 
   // The last of `versions` that the request means. A request without metadata and rules also means a version that has some.
   const Version* find_in(const Versions& versions) const;

@@ -27,7 +27,7 @@ json::Value registered(const Version& version) {
 }
 
 json::Value add_version(ApiCall& call, const Candidate& candidate, int32_t number, int32_t id) {
-  Version added{call.subject, number, id, std::make_shared<const Schema>(candidate.schema())};
+  Version added{call.subject, number, id, std::make_shared<const Schema>(candidate.to_store())};
   // Each version with an id has the same text, so the response for the id does not depend on which of them remain.
   if (const Version* twin = call.store.first_with_id(id)) added.schema = twin->schema;
   call.records.push_back(version_record(added));
@@ -49,7 +49,7 @@ Handled import_schema(ApiCall& call, const Candidate& candidate, int32_t id) {
   if (number && call.store.version(call.subject, *number, Deleted::kIncluded))
     return refuse(Code::kNotPermitted,
                   fmt::format("Overwrite version {} of subject {} is not permitted.", *number, call.subject));
-  TRY(candidate.check_for_import());
+  TRY(candidate.check_leniently());
   TRY_ASSIGN(const int32_t chosen, number ? Refusable<int32_t>(*number) : next_version(call));
   return add_version(call, candidate, chosen, id);
 }
@@ -57,7 +57,7 @@ Handled import_schema(ApiCall& call, const Candidate& candidate, int32_t id) {
 Handled add_new_version(ApiCall& call, Candidate& candidate, const Versions& live) {
   TRY(call.require(authorizer::AclOperation::kWrite));
   TRY(require_writable(call));
-  TRY(candidate.check());
+  TRY(candidate.check(live));
   TRY_ASSIGN(const int32_t number, next_version(call));
   if (given_number(call, "version").value_or(number) != number)
     return refuse(Code::kInvalidSchema, "Invalid schema: Version is not one more than previous version");
@@ -83,7 +83,7 @@ Handled look_up_schema(ApiCall& call) {
   const Versions all = call.store.versions_of(call.subject, call.deleted());
   if (const Version* found = candidate.find_in(all)) return describe_in_format(call, *found);
   if (all.empty()) return no_such_subject(call.subject);
-  TRY(candidate.check());
+  TRY(candidate.check_leniently());
   return refuse(Code::kNoSchema, "Schema not found");
 }
 
@@ -99,7 +99,7 @@ Handled test_compatibility(ApiCall& call) {
   TRY_ASSIGN(const Candidate candidate, Candidate::read(call));
   std::vector<std::string> conflicts;
   if (!candidate.find_in(older)) {
-    TRY(candidate.check());
+    TRY(candidate.check(older));
     conflicts = candidate.conflicts_with(older, level_in_force(call.store, call.subject));
   }
   json::Object response{{"is_compatible", conflicts.empty()}};

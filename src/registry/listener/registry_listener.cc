@@ -96,12 +96,16 @@ void RegistryListener::handle(http::Request request, Done done) {
 
 void RegistryListener::execute(uint64_t number, http::Request request, ports::Client client) {
   http::RequestHead& head = request.head;
+  const std::string_view accepted = head.header("accept").value_or("");
+  const std::string_view media_type =
+      accepted.contains("application/json") && !accepted.contains(kRegistryMediaType) ? "application/json"
+                                                                                      : kRegistryMediaType;
   p_.registry.execute(
       {head.method == "HEAD" ? "GET" : std::move(head.method),
        head.query.empty() ? std::move(head.path) : head.path + '?' + head.query, std::move(request.body),
        std::make_shared<const ports::Client>(std::move(client)), std::string(kHttpClientId)},
-      [this, number](Result<ports::RegistryReply> reply) {
-        respond(number, {reply->status, std::string(kRegistryMediaType), std::move(reply->body)});
+      [this, number, media_type](Result<ports::RegistryReply> reply) {
+        respond(number, {reply->status, std::string(media_type), std::move(reply->body)});
       });
 }
 

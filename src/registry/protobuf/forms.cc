@@ -150,4 +150,19 @@ Result<std::string> as_source_code(const std::string& text) {
   });
 }
 
+std::string form_to_store(const std::string& text) {
+  std::optional<pb::FileDescriptorProto> file = read_descriptor(text);
+  const Result<std::string> source = as_source_code(text);
+  if (!file || !source) return text;
+  // A client that has sent a descriptor counts the entries of maps in its message indexes. Source code has them last.
+  bool keeps_indexes = true;
+  for_each_message(*file, [&](const pb::DescriptorProto& message, const std::string& /*name*/) {
+    keeps_indexes &= std::is_partitioned(message.nested_type().begin(), message.nested_type().end(),
+                                         [](const auto& type) { return !type.options().map_entry(); });
+  });
+  const Result<std::string> form = normal_form(*source, FieldOrder::kCounts);
+  return keeps_indexes && form && *form == normal_form(text, FieldOrder::kCounts).value_or("") ? *source
+                                                                                               : text;
+}
+
 }  // namespace moldau::registry::proto

@@ -15,5 +15,7 @@ Result<std::string> normal_form(const std::string& text, FieldOrder order);
 Result<std::string> as_descriptor(const SchemaSource& source);
 // The custom options of a descriptor are left out.
 Result<std::string> as_source_code(const std::string& text);
+// The source code, which every registry can read, unless a descriptor says more than that would.
+std::string form_to_store(const std::string& text);
 
 }  // namespace moldau::registry::proto

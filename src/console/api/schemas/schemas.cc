@@ -21,19 +21,24 @@ Result<json::Object> list_subjects(const Call& call) {
   const auto search = call.parameters.find("search");
   const std::string part = search == call.parameters.end() ? "" : lower_case(search->second);
   TRY_ASSIGN(registry::RegistryAdmin admin, open_built_in(call));
-  const auto latest = admin.call("GET", "/schemas?latestOnly=true&format=none");
-  if (!latest && latest.error().code != ErrorCode::kUnsupportedVersion)
-    return std::unexpected(latest.error());
-  std::vector<registry::ListedVersion> found;
-  for (const json::Value& each : json::elements(latest ? &*latest : nullptr))
-    if (auto listed = registry::ListedVersion::read(each); contains_ignoring_case(listed.subject, part))
-      found.push_back(std::move(listed));
+  const auto all = admin.call("GET", "/subjects");
+  if (!all && all.error().code != ErrorCode::kUnsupportedVersion) return std::unexpected(all.error());
+  std::vector<std::string_view> found;
+  for (const json::Value& each : json::elements(all ? &*all : nullptr))
+    if (const auto name = json::as_string(&each); name && contains_ignoring_case(*name, part))
+      found.push_back(*name);
   json::Array subjects;
-  for (const registry::ListedVersion& each : page.of(found))
+  for (const std::string_view name : page.of(found)) {
+    const auto address = registry::SchemaAddress::of_subject(name, std::nullopt);
+    TRY_ASSIGN(const json::Value latest,
+               address ? admin.find("GET", address->path + "?format=none") : json::Value());
+    if (latest.is_null()) continue;  // it has just been deleted, or no URL can name it
+    const auto listed = registry::ListedVersion::read(latest);
     subjects.push_back(json::Object{
-        {"subject", each.subject}, {"type", each.type}, {"version", each.version}, {"id", each.id}});
+        {"subject", name}, {"type", listed.type}, {"version", listed.version}, {"id", listed.id}});
+  }
   return json::Object{
-      {"enabled", latest.has_value()}, {"total", found.size()}, {"subjects", std::move(subjects)}};
+      {"enabled", all.has_value()}, {"total", found.size()}, {"subjects", std::move(subjects)}};
 }
 
 Result<json::Object> get_subject(const Call& call) {
