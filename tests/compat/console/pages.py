@@ -8,6 +8,15 @@ from harness.cluster import Cluster
 from harness.console import Console
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
+PHONE = {"width": 375, "height": 740}
+# The words of names that are drawn on more than one line.
+BROKEN_WORDS = """() => [...document.querySelectorAll("main .name")].flatMap(name => [...name.childNodes]).flatMap(node =>
+  [...node.textContent.matchAll(/[a-z]+/gi)].filter(word => {
+    const range = new Range();
+    range.setStart(node, word.index);
+    range.setEnd(node, word.index + word[0].length);
+    return new Set([...range.getClientRects()].map(box => box.top)).size > 1;
+  }).map(word => word[0]))"""
 
 
 def three_nodes(context, **properties):
@@ -32,6 +41,16 @@ def picture(page, name):
     for theme in ("dark", "light") if folder else ():
         page.emulate_media(color_scheme=theme)
         page.screenshot(path=pathlib.Path(folder) / f"{name}-{theme}.png", full_page=not page.get_by_role("dialog").count())
+
+
+def check_on_phone(page, name: str) -> None:
+    expect(page.locator("main .loading")).to_have_count(0)
+    picture(page, f"phone-{name}")
+    assert page.evaluate(BROKEN_WORDS) == [], name
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"], name
+    for heading in page.get_by_role("columnheader", name="Oldest unread").all():
+        box = heading.bounding_box()
+        assert box["x"] + box["width"] <= PHONE["width"], name
 
 
 def button(scope, name):

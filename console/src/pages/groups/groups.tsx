@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
 import type { Api } from "../../api/types";
+import { useAfterTyping } from "../../api/use_after_typing";
 import { usePoll } from "../../api/use_poll";
 import { type Address, queryText } from "../../lib/address";
 import { integer } from "../../lib/format";
@@ -15,8 +15,6 @@ import { DeleteGroup } from "./delete";
 import { GroupLink, GroupState, unreadAge } from "./parts";
 import type { Trend } from "./trend";
 import { useTrends } from "./use_trends";
-
-const TYPING_PAUSE_MS = 200;
 
 type Group = Api["GroupList"]["groups"][number];
 
@@ -60,15 +58,6 @@ function NoGroups(props: { incomplete: boolean; searched: boolean; ofTopic: bool
   if (props.ofTopic)
     return <Empty title="No consumers">No group that you may describe has offsets or members on this topic.</Empty>;
   return <Empty title="No groups">A group appears when a consumer joins it or commits an offset.</Empty>;
-}
-
-function useAfterTyping(text: string): string {
-  const [settled, setSettled] = useState(text);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(text), TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
-  return settled;
 }
 
 /** All groups, or the consumers of a topic. */
