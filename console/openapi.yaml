@@ -374,6 +374,35 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Error"}
+  /schemas:
+    get:
+      operationId: listSubjects
+      summary: One page of the built-in schema registry's subjects that the user may read, by name.
+      parameters:
+        - {$ref: "#/components/parameters/from"}
+        - {$ref: "#/components/parameters/limit"}
+        - {name: search, in: query, description: A part of the subject. The case of ASCII letters is ignored., schema: {type: string}}
+      responses:
+        "200": {description: The subjects, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /schema:
+    get:
+      operationId: getSubject
+      summary: A subject's settings and versions. The status is 501 if the registry is off.
+      parameters: [{$ref: "#/components/parameters/subject"}]
+      responses:
+        "200": {description: The subject, content: {application/json: {schema: {$ref: "#/components/schemas/Subject"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /schema/version:
+    get:
+      operationId: getSubjectVersion
+      summary: One version of a subject, with its schema. It may be a soft-deleted one.
+      parameters:
+        - {$ref: "#/components/parameters/subject"}
+        - {name: version, in: query, required: true, schema: {type: integer, minimum: 1}}
+      responses:
+        "200": {description: The version, content: {application/json: {schema: {$ref: "#/components/schemas/SubjectVersion"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /groups:
     get:
       operationId: listGroups
@@ -507,6 +536,7 @@ components:
   parameters:
     topic: {name: topic, in: path, required: true, schema: {type: string}}
     group: {name: id, in: query, required: true, description: The group id., schema: {type: string}}
+    subject: {name: subject, in: query, required: true, description: A subject of the schema registry., schema: {type: string}}
     broker: {name: broker, in: path, required: true, schema: {type: integer, minimum: 0}}
     user: {name: name, in: query, required: true, description: The user's name., schema: {type: string}}
     from: {name: from, in: query, description: How many to skip., schema: {type: integer, minimum: 0, default: 0}}
@@ -1135,6 +1165,61 @@ components:
     UnreadAge:
       type: [integer, "null"]
       description: The age of the oldest unread record by its timestamp, or 0 if there is none. Null if it is unknown, as on Apache Kafka.
+    SchemaType: {enum: [AVRO, PROTOBUF, JSON]}
+    SubjectList:
+      type: object
+      required: [enabled, total, subjects]
+      properties:
+        enabled: {type: boolean, description: "Whether the registry is on. If not, the list is empty."}
+        total: {type: integer, description: The subjects on all pages.}
+        subjects:
+          type: array
+          items:
+            type: object
+            required: [subject, type, version, id]
+            properties:
+              subject: {type: string}
+              type: {$ref: "#/components/schemas/SchemaType"}
+              version: {type: integer, description: The latest.}
+              id: {type: integer, description: Of that version's schema.}
+    Subject:
+      type: object
+      required: [subject, compatibility, mode, versions]
+      properties:
+        subject: {type: string}
+        compatibility:
+          description: The subject's own level, or else the registry's.
+          enum: [NONE, BACKWARD, BACKWARD_TRANSITIVE, FORWARD, FORWARD_TRANSITIVE, FULL, FULL_TRANSITIVE]
+        mode: {type: string, description: "Such as READWRITE, READONLY or IMPORT."}
+        versions:
+          type: array
+          description: The oldest first.
+          items:
+            type: object
+            required: [version, id, deleted]
+            properties:
+              version: {type: integer}
+              id: {type: integer}
+              deleted: {type: boolean, description: Whether it is soft-deleted.}
+    SubjectVersion:
+      type: object
+      required: [subject, version, id, type, deleted, schema, references]
+      properties:
+        subject: {type: string}
+        version: {type: integer}
+        id: {type: integer}
+        type: {$ref: "#/components/schemas/SchemaType"}
+        deleted: {type: boolean}
+        schema: {type: string, description: "Indented JSON, or the source code of Protobuf."}
+        references:
+          type: array
+          items:
+            type: object
+            required: [name, subject, version]
+            properties:
+              name: {type: string, description: What the schema calls it.}
+              subject: {type: string}
+              version: {type: integer}
     GroupList:
       type: object
       required: [matching, groups, warnings]

@@ -39,7 +39,7 @@ THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_resta
                           "a_follower_commits_to_its_journal_before_it_acknowledges", "records_and_offsets_survive_kills_on_16_lanes")
 SLOW_ADDRESS_SANITIZER_CASES = ("large_requests_about_groups", "large_requests_of_administrators")
 CONSOLE_API_CASES = [f"tests/compat/console/cases_console_{name}.py"
-                     for name in ("access", "brokers", "driver", "gate", "groups", "records", "reports", "topics")]
+                     for name in ("access", "brokers", "driver", "gate", "groups", "records", "reports", "schemas", "topics")]
 
 
 @dataclasses.dataclass(frozen=True)

@@ -20,6 +20,8 @@ import { GroupsPage } from "./pages/groups/groups";
 import { TransactionsPage } from "./pages/groups/transactions";
 import { OutageBanner } from "./pages/overview/health";
 import { OverviewPage } from "./pages/overview/overview";
+import { SubjectPage } from "./pages/schemas/subject";
+import { SubjectsPage } from "./pages/schemas/subjects";
 import { TopicPage } from "./pages/topics/topic";
 import { TopicsPage } from "./pages/topics/topics";
 import { Name, PageHeader } from "./parts/layout";
@@ -29,6 +31,7 @@ import { ThemeSelect } from "./parts/theme";
 const SECTIONS = [
   { label: "Overview", paths: [""] },
   { label: "Topics", paths: ["topics"] },
+  { label: "Schemas", paths: ["schemas", "schema"] },
   { label: "Groups", paths: ["groups", "group"] },
   { label: "Transactions", paths: ["transactions"] },
   { label: "Brokers", paths: ["brokers"] },
@@ -41,9 +44,13 @@ const SIZE_INTERVAL_MS = 60_000;
 function Page({ address }: { address: Address }): VNode {
   const [section, name] = address.path;
   const group = address.query.get("id");
+  const subject = address.query.get("subject");
   if (section === undefined) return <OverviewPage />;
   if (section === "topics" && name !== undefined) return <TopicPage key={name} topic={name} address={address} />;
   if (section === "topics") return <TopicsPage address={address} />;
+  if (section === "schemas") return <SubjectsPage address={address} />;
+  if (section === "schema" && subject !== null)
+    return <SubjectPage key={subject} subject={subject} address={address} />;
   if (section === "groups") return <GroupsPage address={address} />;
   if (section === "group" && group !== null) return <GroupPage key={group} id={group} />;
   if (section === "transactions") return <TransactionsPage />;
@@ -85,7 +92,8 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
   const waits = !useLanding(cluster) && session.user !== null && isOverview;
 
   // After a link to another page, the keyboard and screen readers go on at its start. Tabs of one page keep the focus.
-  const page = address.path.slice(0, ["topics", "brokers"].includes(address.path[0] ?? "") ? 2 : 1).join("/");
+  const place = address.path.slice(0, ["topics", "brokers"].includes(address.path[0] ?? "") ? 2 : 1);
+  const page = [...place, address.query.get("subject")].join("/");
   const shownPage = useRef(page);
   useLayoutEffect(() => {
     if (shownPage.current === page) return;

@@ -12,7 +12,7 @@ INTRODUCTION = """\
 The moldau program contains the libraries below, as Debian builds or distributes them.
 It also contains parts of Boost (Boost Software License 1.0) and of GCC's runtime
 libraries (GPL 3 with the GCC Runtime Library Exception).
-Its web console contains Preact and uPlot, as npm distributes them.
+Its web console contains jsdiff, Preact and uPlot, as npm distributes them.
 """
 
 

@@ -43,6 +43,7 @@ export const links = {
   defaults: (query: Query = {}): string => href(["defaults"], query),
   topic: (topic: string): string => href(["topics", topic]),
   records: (topic: string, query: Query = {}): string => href(["topics", topic, "records"], query),
+  subject: (subject: string, query: Query = {}): string => href(["schema"], { subject, ...query }),
   group: (id: string): string => href(["group"], { id }),
   history: (topic: string, partition: number): string => href(["controller", "history"], { topic, partition }),
   reassignments: (query: Query = {}): string => href(["controller", "reassignments"], query),

@@ -2,7 +2,7 @@
 
 import time
 
-from compat.console.pages import console_of, follow, picture, region, three_nodes
+from compat.console.pages import PHONE, check_on_phone, console_of, follow, picture, region, three_nodes
 from compat.groups.members import become_member, commit_all
 from harness import rdkafka
 from harness.batches import batch
@@ -15,28 +15,8 @@ from harness.coordinators import coordinator
 from harness.topics import append, create_unreplicated
 from harness.waiting import wait_until
 
-PHONE = {"width": 375, "height": 740}
 LONG_TOPIC = "com.example.warehouse.stock_movements.v2"
 LONG_GROUP = "warehouse-reconciliation-service"
-
-# The words of names that are drawn on more than one line.
-BROKEN_WORDS = """() => [...document.querySelectorAll("main .name")].flatMap(name => [...name.childNodes]).flatMap(node =>
-  [...node.textContent.matchAll(/[a-z]+/gi)].filter(word => {
-    const range = new Range();
-    range.setStart(node, word.index);
-    range.setEnd(node, word.index + word[0].length);
-    return new Set([...range.getClientRects()].map(box => box.top)).size > 1;
-  }).map(word => word[0]))"""
-
-
-def check_on_phone(page, name: str) -> None:
-    expect(page.locator("main .loading")).to_have_count(0)
-    picture(page, f"phone-{name}")
-    assert page.evaluate(BROKEN_WORDS) == [], name
-    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"], name
-    for heading in page.get_by_role("columnheader", name="Oldest unread").all():
-        box = heading.bounding_box()
-        assert box["x"] + box["width"] <= PHONE["width"], name
 
 
 def test_console_names_groups_that_fall_behind(context: Context) -> None:
@@ -102,7 +82,7 @@ def test_console_explains_a_dead_broker_on_every_page(context: Context) -> None:
         picture(page, "dead-broker")
         page.set_viewport_size(PHONE)
         check_on_phone(page, "dead-broker")
-        for section in ("Groups", "Transactions", "Cluster defaults", "Controller", "Access", "Topics", "Brokers"):
+        for section in ("Schemas", "Groups", "Transactions", "Cluster defaults", "Controller", "Access", "Topics", "Brokers"):
             follow(page, section)
             expect(page.get_by_role("heading", level=1)).to_contain_text(section, ignore_case=True)
             expect(region(page, "Outage")).to_contain_text(f"Broker {dead} is down.")

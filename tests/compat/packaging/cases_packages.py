@@ -59,7 +59,7 @@ def package_tarball_serves_in_a_minimal_debian(context):
         exported = run(["nm", "--dynamic", "--defined-only", machine.path(program)], check=True).stdout.split()
         assert {"malloc", "calloc", "realloc", "free"} <= set(exported), "glibc must use mimalloc too"
         notices = machine.path("/opt/share/doc/moldau/THIRD-PARTY-NOTICES").read_text()
-        assert all(holder in notices for holder in ("Intel Corporation", "Jason Miller", "Leon Sorokin"))  # ISA-L, Preact, uPlot
+        assert all(holder in notices for holder in ("Intel Corporation", "Jason Miller", "Leon Sorokin", "Kevin Decker"))  # ISA-L and the console
         assert "- alert:" in machine.path("/opt/share/moldau/prometheus-alerts.yml").read_text()
         machine.user, machine.directory = "nobody:nogroup", "/tmp"
         with running(machine, program, "start"):
