@@ -19,6 +19,8 @@ export interface Options {
   port?: number;
   /** Keeps the folder with the nodes' data and logs. */
   keep?: boolean;
+  /** Turns on the built-in schema registry. */
+  schemaRegistry?: boolean;
 }
 
 /** One or three nodes, numbered from 1. Each promise resolves once the action has taken effect. */
@@ -26,6 +28,8 @@ export interface Cluster {
   bootstrapServers: string;
   brokers: string[];
   console: string | null;
+  /** Null if the registry is off. With three nodes, three URLs separated by commas. */
+  schemaRegistryUrl: string | null;
   folder: string;
   kill(node: number): Promise<void>;
   stop(node: number): Promise<void>;
@@ -61,6 +65,7 @@ export async function start({
   apply,
   port,
   keep,
+  schemaRegistry,
 }: Options = {}): Promise<Cluster> {
   checkMachine();
   const options = [
@@ -70,6 +75,7 @@ export async function start({
     ...(apply === undefined ? [] : ["--apply", apply]),
     ...(port === undefined ? [] : [`--port=${port}`]),
     ...(keep ? ["--keep"] : []),
+    ...(schemaRegistry ? ["--schema-registry"] : []),
   ];
   const child = spawn(program, ["run", ...options], { stdio: ["ignore", "pipe", "pipe"], detached: true });
   const ended = new Promise((resolve) => child.once("exit", resolve));
@@ -84,7 +90,12 @@ export async function start({
   child.stderr.removeAllListeners("data").on("data", (text: string) => process.stderr.write(text));
   for (const handle of [child, child.stdout as Socket, child.stderr as Socket]) handle.unref();
 
-  const addresses = JSON.parse(line) as { bootstrap_server: string; console: string | null; folder: string };
+  const addresses = JSON.parse(line) as {
+    bootstrap_server: string;
+    console: string | null;
+    schema_registry_url: string | null;
+    folder: string;
+  };
   const control = (action: string) => async (node: number) => {
     await promisify(execFile)(program, ["playground", action, String(node), "--dir", addresses.folder]);
   };
@@ -92,6 +103,7 @@ export async function start({
     bootstrapServers: addresses.bootstrap_server,
     brokers: addresses.bootstrap_server.split(","),
     console: addresses.console,
+    schemaRegistryUrl: addresses.schema_registry_url,
     folder: addresses.folder,
     kill: control("kill"),
     stop: control("stop"),

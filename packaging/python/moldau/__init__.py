@@ -41,6 +41,8 @@ class Cluster:
         addresses = json.loads(line)
         self.bootstrap_servers: str = addresses["bootstrap_server"]
         self.console: str | None = addresses["console"]
+        # With three nodes, three URLs separated by commas, as Confluent's clients take them.
+        self.schema_registry_url: str | None = addresses["schema_registry_url"]
         self.folder = pathlib.Path(addresses["folder"])
 
     def create_topic(self, name: str, partitions: int = 1, config: Mapping[str, object] | None = None) -> None:
@@ -88,10 +90,11 @@ class Cluster:
 
 
 def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
-          apply: str | os.PathLike[str] | None = None, port: int | None = None, keep: bool = False) -> Cluster:
+          apply: str | os.PathLike[str] | None = None, port: int | None = None, keep: bool = False, schema_registry: bool = False) -> Cluster:
     """`topics` maps names to numbers of partitions. `config` has keys of server.properties. `apply` names a file for `moldau apply`.
 
     `port` is that of node 1, and further nodes take the next ones. `keep` keeps the folder with the nodes' data and logs.
+    `schema_registry` turns on the built-in registry, whose address is then the cluster's `schema_registry_url`.
     """
     arguments = [f"--nodes={nodes}", *(f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items())]
     if apply is not None:
@@ -100,6 +103,8 @@ def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Ma
         arguments.append(f"--port={port}")
     if keep:
         arguments.append("--keep")
+    if schema_registry:
+        arguments.append("--schema-registry")
     return Cluster([*arguments, *_settings("--override", config)])
 
 

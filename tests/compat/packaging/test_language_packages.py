@@ -18,6 +18,7 @@ from system.machines import debian_machine, package
 PYTHON_CLIENTS = [line.replace("[avro,json,protobuf]", "") for line in (ROOT / "tests/requirements.txt").read_text().splitlines()
                   if line.startswith(("pytest==", "confluent-kafka"))]
 MORE_PYTHON = """
+import json, urllib.request
 import moldau, pytest
 
 def test_apply_port_and_keep(tmp_path, monkeypatch):
@@ -32,8 +33,21 @@ def test_errors_and_the_end(moldau_broker):
         moldau.start(config={"num.partitions": "many"})
     with pytest.raises(moldau.Error, match="no node 2"):
         moldau_broker.kill(2)
+    assert moldau_broker.schema_registry_url is None
     moldau_broker.close()
     assert not moldau_broker.folder.exists()
+
+def call(url, body=None):
+    request = urllib.request.Request(url, body and json.dumps(body).encode(), {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
+        return json.load(response)
+
+@pytest.mark.moldau_schema_registry
+def test_schema_registry(moldau_broker, moldau_cluster):
+    for cluster, nodes in ((moldau_broker, 1), (moldau_cluster, 3)):
+        urls = cluster.schema_registry_url.split(",")
+        number = call(f"{urls[0]}/subjects/orders-value/versions", {"schema": '"string"'})["id"]
+        assert [call(f"{url}/schemas/ids/{number}")["schema"] for url in urls] == ['"string"'] * nodes
 """
 MORE_NODE = """
 import assert from "node:assert";
@@ -43,6 +57,7 @@ import { start } from "./index.js";
 await assert.rejects(start({ config: { "num.partitions": "many" } }), /num.partitions/);
 const cluster = await start({ nodes: 3 });
 assert.equal(cluster.brokers.length, 3);
+assert.strictEqual(cluster.schemaRegistryUrl, null);
 await cluster.kill(2);
 await assert.rejects(cluster.pause(2), /not running/);
 await cluster.close();
@@ -54,6 +69,12 @@ const kept = await start({ apply: "cluster.yaml", port: PORT, keep: true });
 assert.equal(kept.bootstrapServers, "127.0.0.1:PORT");
 await kept.close();
 assert(existsSync(`${kept.folder}/node-1/data/orders-0`));
+
+const registry = await start({ schemaRegistry: true });
+const post = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ schema: '"string"' }) };
+const { id } = await (await fetch(`${registry.schemaRegistryUrl}/subjects/orders-value/versions`, post)).json();
+assert.equal((await (await fetch(`${registry.schemaRegistryUrl}/schemas/ids/${id}`)).json()).schema, '"string"');
+await registry.close();
 
 await start(); // must not keep this process alive
 Object.defineProperty(process, "platform", { value: "darwin" });
@@ -68,7 +89,7 @@ def link_program(module):
 
 def assert_pytest_passes(folder, python, *options):
     (folder / "test_orders.py").write_text(manual.example("python") + MORE_PYTHON.replace("PORT", str(free_port())))
-    assert "3 passed" in run([python, "-m", "pytest", *options, "test_orders.py"], cwd=folder, check=True).stdout
+    assert "4 passed" in run([python, "-m", "pytest", "--strict-markers", *options, "test_orders.py"], cwd=folder, check=True).stdout
 
 
 def test_python_module(tmp_path):
