@@ -1,6 +1,7 @@
 # Three nodes, each broker and controller. Build the image first (docker build -t moldau -f packaging/Containerfile .), then:
 #   docker compose -f packaging/compose.yaml up --wait
 # Clients on this machine use localhost:19092, :29092 and :39092; other containers use moldau-1:9092 and so on.
+# For a schema registry on localhost:18081, :28081 and :38081, first export KAFKA_MOLDAU_SCHEMA_REGISTRY_LISTENER=HOST://:8081.
 name: moldau
 
 x-node: &node
@@ -25,12 +26,13 @@ x-environment: &environment
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@moldau-1:9093,2@moldau-2:9093,3@moldau-3:9093
   KAFKA_DEFAULT_REPLICATION_FACTOR: "3"
   KAFKA_MIN_INSYNC_REPLICAS: "2"
+  KAFKA_MOLDAU_SCHEMA_REGISTRY_LISTENER:  # from your shell; off if it is not set there
 
 services:
   moldau-1:
     <<: *node
     hostname: moldau-1
-    ports: ["127.0.0.1:19092:9094"]
+    ports: ["127.0.0.1:19092:9094", "127.0.0.1:18081:8081"]
     volumes: ["data-1:/var/lib/kafka/data"]
     environment:
       <<: *environment
@@ -39,7 +41,7 @@ services:
   moldau-2:
     <<: *node
     hostname: moldau-2
-    ports: ["127.0.0.1:29092:9094"]
+    ports: ["127.0.0.1:29092:9094", "127.0.0.1:28081:8081"]
     volumes: ["data-2:/var/lib/kafka/data"]
     environment:
       <<: *environment
@@ -48,7 +50,7 @@ services:
   moldau-3:
     <<: *node
     hostname: moldau-3
-    ports: ["127.0.0.1:39092:9094"]
+    ports: ["127.0.0.1:39092:9094", "127.0.0.1:38081:8081"]
     volumes: ["data-3:/var/lib/kafka/data"]
     environment:
       <<: *environment

@@ -24,6 +24,7 @@ from harness.waiting import wait_until
 from system.machines import container, debian_machine, package
 
 TARBALL = f"*-{platform.machine()}.tar.gz"
+REGISTRY_VARIABLE = "KAFKA_MOLDAU_SCHEMA_REGISTRY_LISTENER"
 WITHIN = 900  # the first case also builds the packages and the Debian root
 
 
@@ -235,6 +236,15 @@ def check_cluster(machines, command, probes):
     assert consume(machines[-1]) == ["hello"]
 
 
+def check_registry(machines):
+    """Each node serves, on port 8081 of its outside address, a schema that the first has registered."""
+    def call(machine, path, *options):
+        return json.loads(machine.run("wget", "-qO-", *options, f"http://{machine.network.address(machine.node)}:8081{path}").stdout)
+    body = json.dumps({"schema": '"string"'})
+    number = call(machines[0], "/subjects/greetings-value/versions", "--header", "Content-Type: application/json", "--post-data", body)["id"]
+    assert [call(machine, f"/schemas/ids/{number}")["schema"] for machine in machines] == ['"string"'] * len(machines)
+
+
 @network_case(WITHIN)
 def package_compose_file_forms_a_cluster(context):
     (compose,) = yaml_documents((ROOT / "packaging/compose.yaml").read_text())
@@ -243,8 +253,11 @@ def package_compose_file_forms_a_cluster(context):
         machines = [container(context.folder / str(n), network, n, service["hostname"]) for n, service in services.items()]
         for machine in machines:
             machine.know_hosts({name: network.address(n) for n, name in enumerate(compose["services"], 1)})
-            machine.environment |= services[machine.node]["environment"]
+            machine.environment |= {name: value for name, value in services[machine.node]["environment"].items() if value is not None}
+            assert REGISTRY_VARIABLE in services[machine.node]["environment"].keys() - machine.environment.keys()
+            machine.environment[REGISTRY_VARIABLE] = "HOST://:8081"  # as the file's comment says
         check_cluster(machines, None, lambda machine: [services[machine.node]["healthcheck"]["test"][1:]])
+        check_registry(machines)
 
 
 @network_case(WITHIN)
