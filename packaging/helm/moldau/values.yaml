@@ -68,6 +68,11 @@ externalListeners: []
 #    annotations: {}
 #    loadBalancerSourceRanges: []
 
+schemaRegistry:
+  # Each broker serves the built-in schema registry, with the TLS and SASL settings of CLIENT. The bootstrap service gets its port.
+  enabled: false
+  port: 8081
+
 rack:
   # Spreads the pods over topologyKey, sets broker.rack, and lets consumers fetch from their own rack.
   enabled: false

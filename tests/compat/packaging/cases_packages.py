@@ -265,7 +265,8 @@ def package_helm_chart_forms_a_cluster(context):
     """Three pods of both roles and one that is only a broker."""
     helm("lint", "--strict", CHART)
     assert "at most replicas" in helm("template", CHART, "--set", "replicas=2", check=False).stderr
-    rendered = helm("template", "trial", CHART, "--namespace", "space", "--set", "replicas=4", "--set-json", 'config={"log.retention.ms":604800000}')
+    rendered = helm("template", "trial", CHART, "--namespace", "space", "--set", "replicas=4,schemaRegistry.enabled=true",
+                    "--set-json", 'config={"log.retention.ms":604800000}')
     objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml_documents(rendered.stdout)}
     name = "trial-moldau"
     stateful_set, properties = objects["StatefulSet", name]["spec"], objects["ConfigMap", name]["data"]["server.properties"]
@@ -284,6 +285,7 @@ def package_helm_chart_forms_a_cluster(context):
             machine.write(f"{mounts['config']}/server.properties", properties)
         check_cluster(machines, spec["command"],
                       lambda pod: [["wget", "-qO-", f"http://{network.address(pod.node)}:{ports[get['port']]}{get['path']}"] for get in gets])
+        check_registry(machines)
         # The hook waits for as long as the probe says no, so it returns before its limit only after a yes.
         for machine in machines:
             began = time.monotonic()

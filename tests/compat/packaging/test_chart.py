@@ -18,6 +18,7 @@ pytestmark = pytest.mark.full
 BALANCED = {"name": "outside", "port": 9095, "type": "LoadBalancer", "host": "kafka-{id}.example.com", "annotations": {"dns": "kafka-{id}"}}
 NODE_PORT = {"name": "lan", "port": 9096, "type": "NodePort", "nodePort": 30010}
 SEPARATE = {"separateControllers": {"enabled": True}}
+REGISTRY = {"schemaRegistry": {"enabled": True}}
 SECURED = {"tls": {"secretName": "tls"}, "sasl": {"secretName": "users"}}
 
 
@@ -52,6 +53,9 @@ def pod_network():
     ({"externalListeners": [BALANCED | {"port": 9093}]}, "are taken"),
     ({"externalListeners": [BALANCED | {"host": "one.example.com"}]}, "a host for each broker"),
     ({"externalListeners": [BALANCED | {"type": "NodePort"}]}, "nodePort"),
+    ({"config": {"moldau.schema.registry.listener": "PLAINTEXT://:8081"}}, "Use schemaRegistry"),
+    ({"schemaRegistry": {"enabled": True, "port": 9404}}, "are taken"),
+    (REGISTRY | {"externalListeners": [BALANCED | {"port": 8081}]}, "are taken"),
 ])
 def test_values_without_effect_are_refused(tmp_path, values, message):
     done = render_chart(tmp_path, values, check=False)
@@ -90,6 +94,20 @@ def test_the_api_server_accepts_the_features(release):
     assert release.call("GET", "services/moldau-outside-2")["metadata"]["annotations"]["dns"] == "kafka-2"
     assert release.call("GET", "services/moldau-lan-1")["spec"]["ports"][0]["nodePort"] == 30012
     assert "separateControllers.storage.size" in release.refusal({"separateControllers": {"storage": {"size": "20Gi"}}})
+
+
+def test_an_upgrade_turns_the_schema_registry_on_for_the_brokers(release):
+    def pod(name):
+        return release.call("GET", f"statefulsets/{name}")["spec"]["template"]
+    assert "registry" not in release.apply(SEPARATE).stdout + str(pod("moldau")) + str(release.call("GET", "services/moldau")["spec"])
+    controller = pod("moldau-controller")
+    notes = release.apply({"schemaRegistry": {"enabled": True, "port": 8085}}).stdout
+    assert f"http://moldau.{release.namespace}.svc.cluster.local:8085\n" in notes
+    (broker,) = pod("moldau")["spec"]["containers"]
+    ports = {port["name"]: port["containerPort"] for port in broker["ports"]}
+    assert [ports[port["targetPort"]] for port in release.call("GET", "services/moldau")["spec"]["ports"] if port["port"] == 8085] == [8085]
+    assert "KAFKA_MOLDAU_SCHEMA_REGISTRY_LISTENER=PLAINTEXT://:8085\n" in broker["command"][-1]
+    assert pod("moldau-controller") == controller
 
 
 def test_the_api_server_accepts_pod_settings_and_a_name(release):

@@ -65,6 +65,14 @@ def test_package_chart_refuses(tmp_path, text, message):
 
 
 @pytest.mark.full
+@pytest.mark.parametrize(("values", "listener"), [
+    ({}, "PLAINTEXT"), ({"tls": {"secretName": "tls"}}, "CLIENT"), ({"sasl": {"secretName": "users"}}, "CLIENT")])
+def test_package_chart_gives_the_schema_registry_the_clients_listener(tmp_path, values, listener):
+    command = command_of(pod_of(rendered_objects(tmp_path, values | {"schemaRegistry": {"enabled": True}})["StatefulSet", "moldau"]))[-1]
+    assert f"KAFKA_LISTENERS={listener}://:9092" in command and f"KAFKA_MOLDAU_SCHEMA_REGISTRY_LISTENER={listener}://:8081\n" in command
+
+
+@pytest.mark.full
 def test_package_chart_passes_values_on_as_typed(tmp_path):
     config = {"broker.rack": "007", "log.retention.ms": "9223372036854775807", "log.retention.bytes": 2**53 - 1,
               "log.cleaner.min.cleanable.ratio": 0.25, "rsm.config.chunk.size": 4194304}
@@ -76,4 +84,4 @@ def test_package_chart_passes_values_on_as_typed(tmp_path):
     assert all(name.startswith("no") for _, name in objects)
     (line,) = (line for line in command_of(pod_of(objects["StatefulSet", "no"]))[-1].splitlines() if "|| RACK=" in line)
     assert run(["bash", "-c", f'NODE_NAME=worker; {line}; echo "$RACK"'], check=True).stdout == "a$$'$(B)\n"
-    render_chart(tmp_path, dict.fromkeys(("fullnameOverride", "podSecurityContext", "extraVolumes")))  # the values of an older chart
+    render_chart(tmp_path, dict.fromkeys(("fullnameOverride", "podSecurityContext", "extraVolumes", "schemaRegistry")))  # as in an older chart

@@ -48,6 +48,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ or (.Values.tls).secretName (.Values.sasl).secretName "" }}
 {{- end }}
 
+{{/* Empty if the schema registry is off, and in the pool of separate controllers. */}}
+{{- define "moldau.registryPort" -}}
+{{ if and (.Values.schemaRegistry).enabled (not .suffix) }}{{ .Values.schemaRegistry.port | default 8081 | int }}{{ end }}
+{{- end }}
+
 {{/* Of the nodes' pods and the apply job, as JSON. A null in podSecurityContext removes a default. */}}
 {{- define "moldau.podSecurityContext" -}}
 {{- $context := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch"

@@ -19,6 +19,9 @@ if [ "$KAFKA_NODE_ID" -lt {{ int .Values.controllers }} ]; then
   KAFKA_PROCESS_ROLES+=,controller KAFKA_LISTENERS+=,CONTROLLER://:9093
 fi
 {{- end }}
+{{- with include "moldau.registryPort" . }}
+export KAFKA_MOLDAU_SCHEMA_REGISTRY_LISTENER={{ if include "moldau.secured" $ }}CLIENT{{ else }}PLAINTEXT{{ end }}://:{{ . }}
+{{- end }}
 {{- $clientListeners := list "CLIENT" }}
 {{- range ternary .Values.externalListeners list (not .suffix) }}
 {{- $clientListeners = append $clientListeners (upper .name) }}

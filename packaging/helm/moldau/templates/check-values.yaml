@@ -1,7 +1,8 @@
 {{- /* Refuses values that the schema allows but that would have no effect. It renders nothing. */}}
 {{- $listeners := "Use externalListeners, tls and sasl." }}
 {{- range $key, $advice := dict "listeners" $listeners "advertised.listeners" $listeners
-    "node.id" "The id comes from the pod's number." "process.roles" "Use controllers and separateControllers." }}
+    "node.id" "The id comes from the pod's number." "process.roles" "Use controllers and separateControllers."
+    "moldau.schema.registry.listener" "Use schemaRegistry." }}
   {{- if not (kindIs "invalid" (index ($.Values.config | default dict) $key)) }}
     {{- fail (printf "Remove %s from config: the chart sets it for each pod. %s" $key $advice) }}
   {{- end }}
@@ -18,6 +19,12 @@
 
 {{- $names := list "client" "internal" "controller" "plaintext" "kafka" "admin" }}
 {{- $ports := list 9092 9093 9094 9404 }}
+{{- with include "moldau.registryPort" . | int }}
+  {{- if has . $ports }}
+    {{- fail (printf "schemaRegistry needs a port of its own. These are taken: %v" $ports) }}
+  {{- end }}
+  {{- $ports = append $ports . }}
+{{- end }}
 {{- range .Values.externalListeners }}
   {{- if or (has .name $names) (has (int .port) $ports) }}
     {{- fail (printf "The external listener %s needs a name and a port of its own. These are taken: %v %v" .name $names $ports) }}

@@ -26,3 +26,6 @@ spec:
   selector: {{- include "moldau.selector" . | nindent 4 }}
   ports:
     - {name: kafka, port: 9092}
+    {{- with include "moldau.registryPort" . }}
+    - {name: schema-registry, port: {{ . }}, targetPort: schema-registry}  # by name, so that it skips pods that still lack the port
+    {{- end }}

@@ -96,6 +96,9 @@ spec:
             - {name: internal, containerPort: 9094}
             {{- end }}
             - {name: admin, containerPort: 9404}
+            {{- with include "moldau.registryPort" . }}
+            - {name: schema-registry, containerPort: {{ . }}}
+            {{- end }}
             {{- range ternary .Values.externalListeners list (not $suffix) }}
             - {name: {{ quote .name }}, containerPort: {{ int .port }}}
             {{- end }}
