@@ -10,6 +10,7 @@ from harness.cases import Context
 from harness.cluster import Cluster, long_timeouts
 from harness.commands import moldau
 from harness.processes import run
+from harness.registry import Registry
 from packager.command_tree import Command, read_commands
 
 WEEKLY = {"run", "topic", "config", "group", "produce", "consume", "cluster", "reassign", "broker", "elect", "apply", "export",
@@ -47,15 +48,19 @@ def test_each_weekly_help_screen_has_one_or_two_examples(screens: list[Command])
 
 
 def cluster_of_the_examples(context: Context) -> Cluster:
-    """It has the brokers, topics, groups, users, ACLs and quotas that the examples name before they create them."""
+    """It has the brokers, topics, groups, schemas, users, ACLs and quotas that the examples name before they create them."""
     cluster = Cluster(context, ["moldau"] * 4, controller=None, only_brokers=1, formatted=False, overrides={
         **long_timeouts(30_000), "offsets.topic.num.partitions": "3", "super.users": "User:ANONYMOUS",
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}).start()
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"})
+    for broker in cluster.brokers.values():
+        broker.properties |= Registry().key()
+    cluster.start()
     for topic in ("orders", "refunds"):
         rdkafka.create(cluster, topic, 3, replicas=3)
     moldau(cluster, "produce", "orders", "--partition", "0", input=b"book\n" * 200)
     for group in ("billing", "old-billing"):
         moldau(cluster, "group", "reset-offsets", group, "--topic", "orders", "--topic", "refunds", "--to-earliest", "--execute")
+    moldau(cluster, "schema", "register", "orders-value", "/dev/stdin", "--type", "avro", input=FILES["released/order.avsc"].encode())
     moldau(cluster, "user", "set", "alice", input=PASSWORD.encode())
     moldau(cluster, "acl", "add", "--allow-principal", "User:alice", "--operation", "describe", "--topic", "*")
     moldau(cluster, "quota", "set", "--user", "alice", "producer_byte_rate=1MB")

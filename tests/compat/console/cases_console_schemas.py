@@ -2,8 +2,9 @@
 import json
 
 from compat.console.pages import MARKUP
-from compat.console.registry_calls import record, registry_node, secured_registry_node
-from compat.console.secured import PASSWORD, acl
+
+from compat.console.secured import PASSWORD, acl, secured_registry_node
+from harness.registry import record, registry_node
 from harness.cases import case
 from harness.console import Console, refusal
 from harness.waiting import wait_until

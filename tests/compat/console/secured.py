@@ -4,8 +4,15 @@ from harness import sasl
 from harness.acls import AUTHORIZER
 from harness.browser import expect
 from harness.console import Console
+from harness.registry import Registry
 
 PASSWORD = "console-secret"
+
+
+def secured_registry_node(context):
+    """Returns the node, and the console's API and the schema registry as `admin`."""
+    registry = Registry(login=("admin", PASSWORD))
+    return *secured_node(context, **registry.key("SASL")), registry
 
 
 def secured_node(context, **properties):

@@ -3,7 +3,7 @@ import json
 import re
 
 from compat.console.pages import MARKUP, PHONE, button, check_on_phone, console_of, follow, picture, region
-from compat.console.registry_calls import KEY, record, registry_node
+from harness.registry import KEY, record, registry_node
 from harness.browser import expect
 from harness.cases import Context
 

@@ -8,6 +8,7 @@ from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case
 from harness.certificates import Authority, write_properties
 from harness.processes import free_port, run
+from harness.registry import Registry
 from harness.waiting import wait_until
 from packager.command_tree import read_commands
 
@@ -81,6 +82,14 @@ STEPS = [
     *((f"mirror {action}", "absent", 1, "absent does not exist")
       for action in ("start", "pause", "resume", "recover", "promote", "stop", "delete", "describe", "verify", "acls")),
     ("mirror wait", "absent billing", 1, "absent does not exist"),
+    ("schema check", "{folder}/id.avsc --subject orders-key", 0, "id.avsc is"),
+    ("schema register", "orders-key {folder}/id.avsc", 0, "orders-key"),
+    ("schema list", "", 0, "orders-key"),
+    ("schema show", "orders-key", 0, "long"),
+    ("schema export", "", 0, "orders-key"),
+    ("schema import", "{folder}/schemas.jsonl", 0, "versions"),
+    ("schema resume", "--next-id 1", 1, "must be above"),
+    ("schema delete", "orders-key", 0, "orders-key"),
     ("export", "", 0, "orders"),
     ("apply", "{folder}/cluster.yaml --dry-run", 0, "topic new"),
     ("debug bundle", "", 0, "moldau_ready"),
@@ -106,6 +115,7 @@ def start_secured_node(context):
         "listener.security.protocol.map": "SAFE:SASL_SSL,CONTROLLER:SASL_SSL", "inter.broker.listener.name": "SAFE",
         "sasl.enabled.mechanisms": "PLAIN", "sasl.mechanism.inter.broker.protocol": "PLAIN", "sasl.mechanism.controller.protocol": "PLAIN",
         **{f"listener.name.{name}.plain.sasl.jaas.config": f'{login} user_admin="{PASSWORD}";' for name in ("safe", "controller")},
+        **Registry().key("SAFE"),
         "offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "group.initial.rebalance.delay.ms": "0"}, kind="moldau")
     for key in ("listeners", "advertised.listeners"):
         node.properties[key] = node.properties[key].replace("PLAINTEXT", "SAFE")
@@ -120,6 +130,8 @@ def every_command_reaches_a_secured_cluster(context):
     node, client = start_secured_node(context)
     environment = {**os.environ, "XDG_CONFIG_HOME": str(context.folder), "MOLDAU_CONTEXT": "none"}
     (context.folder / "cluster.yaml").write_text("topics: {new: }")
+    (context.folder / "id.avsc").write_text('"long"')
+    (context.folder / "schemas.jsonl").write_text('{"config": {"compatibilityLevel": "FULL"}}')
     by_file = ["--bootstrap-server", node.bootstrap, "--command-config", client]
     run([MOLDAU, "context", "add", "safe", *by_file], env=environment, check=True)
     assert "speaks TLS" in run([MOLDAU, "topic", "list", "--bootstrap-server", node.bootstrap], env=environment).stderr
