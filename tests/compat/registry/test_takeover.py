@@ -1,0 +1,71 @@
+"""The built-in registry takes over a topic that Karapace 6.2 has written.
+
+karapace/records.jsonl has that topic's records, and karapace/responses.jsonl has requests with Karapace's responses after the last record.
+The topic has all three formats, references, compatibility levels, and soft and hard deletions. Karapace rewrites each schema before it
+stores it, while the requests have the original texts. Its tombstones have an empty value instead of none.
+"""
+import json
+import pathlib
+import urllib.error
+import urllib.request
+
+from harness import rdkafka
+from harness.processes import free_port
+from harness.waiting import wait_until
+
+HIGHEST_ID = 16  # of a schema that has been deleted permanently
+ERASED = {"/schemas/ids/10", f"/schemas/ids/{HIGHEST_ID}"}
+
+
+def recorded(name):
+    return [json.loads(line) for line in (pathlib.Path(__file__).parent / "karapace" / f"{name}.jsonl").read_text().splitlines()]
+
+
+def call(url, method, path, body=None):
+    request = urllib.request.Request(url + path, body and json.dumps(body).encode(), {"Content-Type": "application/json"}, method=method)
+    try:
+        with urllib.request.urlopen(request, timeout=30) as response:
+            return response.status, json.load(response)
+    except urllib.error.HTTPError as error:
+        return error.code, json.load(error)
+
+
+def taken_over(context):
+    """The URL of a registry that has loaded Karapace's records."""
+    broker = context.new_broker().start()
+    rdkafka.create(broker, "_schemas", config={"cleanup.policy": "compact"})
+    rdkafka.produce_all(broker, "_schemas", recorded("records"))
+    broker.stop()
+    address = f"127.0.0.1:{free_port()}"
+    broker.properties["moldau.schema.registry.listener"] = f"PLAINTEXT://{address}"
+    broker.start()
+    url = f"http://{address}"
+    wait_until(lambda: call(url, "GET", "/subjects")[0] == 200, 60, "the registry to load the topic")
+    return url
+
+
+def comparable(status, response):
+    """Without the text of an error, the order of a list of subjects, and the level that only Karapace adds to a version."""
+    if status != 200:
+        return status, response["error_code"]
+    if isinstance(response, list):
+        return status, sorted(response) if all(isinstance(item, str) for item in response) else response
+    return status, {key: value for key, value in response.items() if key != "compatibility"}
+
+
+def expected(exchange):
+    if exchange["path"] in ERASED:  # Karapace still serves a permanently deleted schema by its id
+        return 404, 40403
+    return comparable(exchange["status"], exchange["response"])
+
+
+def test_a_topic_of_karapace_is_served_with_its_ids_and_versions(context):
+    url = taken_over(context)
+    for exchange in recorded("responses"):
+        method, path = exchange["method"], exchange["path"]
+        status, response = call(url, method, path, exchange["body"])
+        if method == "POST" and path.endswith("/versions") and status == 200:
+            response = {"id": response["id"]}  # Karapace returns nothing else
+        assert comparable(status, response) == expected(exchange), f"{method} {path}"
+    status, response = call(url, "POST", "/subjects/new-value/versions", {"schema": '"double"'})
+    assert status == 200 and response["id"] > HIGHEST_ID, response
