@@ -47,6 +47,7 @@ import figures_operations
 import figures_perf_test
 import figures_quorum
 import figures_quota
+import figures_registry
 import figures_scale
 import figures_share
 import figures_synced
@@ -63,7 +64,8 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
-           *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_throughput.FIGURES, *figures_mirror.FIGURES, *figures_test_run.FIGURES]
+           *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_throughput.FIGURES, *figures_mirror.FIGURES, *figures_test_run.FIGURES,
+           *figures_registry.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "slow-sync", "cluster-slow-sync", "app", "cluster-app", "small-heap",
                 "cluster-secured", "throughput"]
@@ -86,6 +88,7 @@ def parse():
     p.add_argument("--json", metavar="FILE", help="append the result as one line of JSON")
     p.add_argument("--save", metavar="FOLDER", type=pathlib.Path, help="write results.json, results.md and plot.svg after each figure")
     p.add_argument("--plot", metavar="FILE", type=pathlib.Path, help="with the figure quorum: draw latency over time, as SVG")
+    p.add_argument("--registry-peer", metavar="URL", help="with the figures of registry: another registry; thousands of schemas are added to it")
     p.add_argument("--folder", help="where data lies while it runs (a temporary folder)")
     options = p.parse_args()
     options.names += options.only
