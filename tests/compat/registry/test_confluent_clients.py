@@ -162,14 +162,29 @@ def where(topic):
     return require("confluent_kafka.serialization").SerializationContext(topic, "value", [])
 
 
+def serialized(serialize, value, topic):
+    """Tries again only while the registry is unavailable. Any other error fails the test."""
+    def attempt():
+        try:
+            return serialize(value, where(topic))
+        except require("httpx2").TransportError:
+            return None
+        except confluent(".error").SchemaRegistryError as error:
+            if error.http_status_code < 500:
+                raise
+            return None
+    return wait_until(attempt, 60, f"a new schema for {topic}")
+
+
 def write_versions(cluster, urls, topic, written, stopping):
-    """Produces one record with each new version, and appends its value and its deserializer to `written`. Only the client retries."""
-    client = confluent().SchemaRegistryClient({"url": ",".join(urls), "max.retries": 8, "retries.wait.ms": 100, "retries.max.wait.ms": 2000})
+    """Produces one record with each new version, and appends its value and its deserializer to `written`."""
+    # With retries, the client would wait for a dead broker during each call, before it tries the next URL.
+    client = confluent().SchemaRegistryClient({"url": ",".join(urls), "max.retries": 0})
     producer = rdkafka.producer(cluster, enable_idempotence=True, log_level=0)
     errors = []
     while not stopping.is_set():
         serialize, value, new_deserializer = FORMATS[topic](client, len(written))
-        producer.produce(topic, serialize(value, where(topic)), on_delivery=lambda error, _: errors.append(error))
+        producer.produce(topic, serialized(serialize, value, topic), on_delivery=lambda error, _: errors.append(error))
         written.append((value, new_deserializer))
     assert producer.flush(120) == 0 and not any(errors), errors
 

@@ -45,17 +45,18 @@ def taken_over(context):
 
 
 def comparable(status, response):
-    """Without the text of an error, the order of a list of subjects, and the level that only Karapace adds to a version."""
+    """Without the text of an error, and the order of a list of subjects."""
     if status != 200:
         return status, response["error_code"]
-    if isinstance(response, list):
-        return status, sorted(response) if all(isinstance(item, str) for item in response) else response
-    return status, {key: value for key, value in response.items() if key != "compatibility"}
+    is_names = isinstance(response, list) and all(isinstance(item, str) for item in response)
+    return status, sorted(response) if is_names else response
 
 
 def expected(exchange):
     if exchange["path"] in ERASED:  # Karapace still serves a permanently deleted schema by its id
         return 404, 40403
+    if exchange["path"] == "/config/added-value":  # Karapace says 40401 for the settings of an unknown subject
+        return 404, 40408
     return comparable(exchange["status"], exchange["response"])
 
 
@@ -66,6 +67,8 @@ def test_a_topic_of_karapace_is_served_with_its_ids_and_versions(context):
         status, response = call(url, method, path, exchange["body"])
         if method == "POST" and path.endswith("/versions") and status == 200:
             response = {"id": response["id"]}  # Karapace returns nothing else
+        elif method == "POST":
+            response.pop("references", None)  # Karapace omits them from a lookup
         assert comparable(status, response) == expected(exchange), f"{method} {path}"
     status, response = call(url, "POST", "/subjects/new-value/versions", {"schema": '"double"'})
     assert status == 200 and response["id"] > HIGHEST_ID, response
