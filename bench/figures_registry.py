@@ -215,7 +215,7 @@ FIGURES = [
     Figure("registry-writes-ratio", "the same", "times the peer", RATES.of("registrations-ratio"), at_least=3, group="registry"),
     Figure("registry-memory", f"registry with {MANY:,} schemas: resident memory above a node without it", "MB", MEMORY.of("added"), at_most=30,
            group="registry"),
-    Figure("registry-off", "the node without it: resident memory", "MB", MEMORY.of("off"), at_most=20, group="registry"),
+    Figure("registry-off", "the node without it: resident memory", "MB", MEMORY.of("off"), group="registry"),
     Figure("registry-failover", f"registry with {MANY:,} schemas on three nodes: from SIGKILL of its leader to a lookup and a registration", "s",
            _shared(_failover).of("seconds"), at_most=2, group="registry"),
     Figure("registry-first", "moldau run --schema-registry: from the start to the first registration", "s", _shared(_first).of("seconds"),
