@@ -20,7 +20,8 @@ from figures import Figure, Runs, Setting, SharedRuns
 from figures_cluster import NODES, ClusterSubject
 from subjects import new_broker
 from harness.broker import MOLDAU
-from harness.processes import free_port, run
+from harness.processes import run
+from harness.registry import Registry
 from harness.waiting import wait_until
 
 SCRIPT = pathlib.Path(__file__).with_name("registry.lua")
@@ -98,9 +99,9 @@ def _fill(url: str, count: int) -> list[int]:
 
 def _turn_on(broker: Any) -> str:
     """Returns the URL that the broker's registry will have."""
-    address = f"127.0.0.1:{free_port()}"
-    broker.properties["moldau.schema.registry.listener"] = f"PLAINTEXT://{address}"
-    return f"http://{address}"
+    registry = Registry()
+    broker.properties |= registry.key()
+    return str(registry.url)
 
 
 @contextlib.contextmanager

@@ -179,6 +179,7 @@ OWN_KEYS = {
     "[damaged files](../runbooks/damaged-log.md)": ["log.scrub.*", "remote.skipped.offsets"],
     "[queues](../features/queues.md)": ["*share.delivery.backoff.*"],
     "[client telemetry](../features/telemetry.md)": ["telemetry.enable", "telemetry.max.series"],
+    "[the schema registry](../features/schema-registry.md)": ["moldau.schema.registry.listener"],
     "[schemas](../features/schemas.md)": ["moldau.schema.*", "moldau.console.proto.dir"],
     "[the console](../operate/console.md)": ["moldau.console.*"],
     "the node": ["moldau.*"],

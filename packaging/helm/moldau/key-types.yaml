@@ -61,6 +61,7 @@ text:
 - moldau.console.proto.dir
 - moldau.log.format
 - moldau.mirror.sources.dir
+- moldau.schema.registry.listener
 - moldau.schema.registry.ssl.keystore.location
 - moldau.schema.registry.ssl.keystore.type
 - moldau.schema.registry.ssl.truststore.location

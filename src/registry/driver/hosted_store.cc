@@ -123,7 +123,10 @@ void HostedStore::on_loaded(ShardOperation& operation, const ImageChange& change
   const TopicImage* topic = change.image->topic(kSchemasTopic);
   const PartitionRegistration* partition = topic ? topic->partition(PartitionId(0)) : nullptr;
   const std::string stored_suspension = store_.suspension();
-  if (partition && partition->recovery_state == LeaderRecoveryState::kRecovering)
+  // A partition's only replica can be elected uncleanly after a mere crash. It has synced each acknowledged record, so it has
+  // lost none, unless its log is a new and empty one.
+  if (partition && partition->recovery_state == LeaderRecoveryState::kRecovering &&
+      (partition->replicas.size() > 1 || replayed_end_ == Offset(0)))
     suspend("its leader was elected uncleanly");
   else if (replayed_end_ < loaded_end_)
     suspend(fmt::format("its last records, from offset {} on, are missing", replayed_end_.value));

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "metadata/schemas_topic.h"
 
 namespace moldau::registry {
@@ -51,12 +53,13 @@ void Registry::apply(const ImageChange& change) {
   else if (follows_topic_)
     shards_.apply({std::make_shared<const ClusterImage>(), change.delta});
   follows_topic_ = is_on;
-  if (has_started_) start();
+  const bool is_due = p_.may_turn_on && !is_on && change.image->topic(kSchemasTopic) != nullptr;
+  if (std::exchange(is_takeover_due_, is_due) != is_due && has_started_) start();
 }
 
 void Registry::start() {
   has_started_ = true;
-  if (p_.may_turn_on) lane_.post([this] { router_.watch_topic(); });
+  lane_.post([this, is_due = is_takeover_due_] { router_.set_takeover_due(is_due); });
 }
 
 void Registry::close() {

@@ -45,6 +45,7 @@ class Registry final : public ports::RegistryPort {
   std::string of_shard_, of_takeover_;  // problems; empty: none
   bool has_started_ = false;
   bool follows_topic_ = false;
+  bool is_takeover_due_ = false;
   CoordinatorRuntime<HostedStore> shards_;
   RegistryRouter router_;
 };

@@ -57,13 +57,13 @@ void RegistryRouter::route(ports::RegistryCall call, Done done) {
   attempt({std::move(call), std::move(done), lane_.clock().now() + kRoutingPatience});
 }
 
-void RegistryRouter::watch_topic() {
-  if (!p_.may_turn_on || !lifetime_.watch().alive()) return;
-  const bool is_due = !is_registry_on(image()) && image().topic(kSchemasTopic) != nullptr;
+void RegistryRouter::set_takeover_due(bool is_due) {
+  if (!lifetime_.watch().alive()) return;
   p_.on_obstacle(is_due ? takeover_.obstacle() : "");
   if (!is_due) return takeover_timer_.cancel();
-  takeover_.advance();
-  takeover_timer_ = lane_.after(kTakeoverInterval, [this] { watch_topic(); });
+  // This lane gets each image a little after the caller.
+  if (!is_registry_on(image()) && image().topic(kSchemasTopic)) takeover_.advance();
+  takeover_timer_ = lane_.after(kTakeoverInterval, [this] { set_takeover_due(true); });
 }
 
 void RegistryRouter::close() {

@@ -28,8 +28,8 @@ class RegistryRouter {
   explicit RegistryRouter(Parts parts);
 
   void route(ports::RegistryCall call, Done done);
-  // Takes over an existing _schemas without waiting for a call. Call it for each image.
-  void watch_topic();
+  // While it is due, the takeover of an existing _schemas goes on without waiting for a call.
+  void set_takeover_due(bool is_due);
   void close();
 
  private:

@@ -62,7 +62,7 @@ class Store {
   PersistentMap<std::tuple<std::string, std::string>, bool> spellings_;  // our text of a key, and another
   PersistentMap<std::string, bool> context_keys_;
   int32_t highest_id_ = 0;
-  int32_t recorded_id_ = 0;
+  int32_t recorded_id_ = -1;  // in the last NOOP record
   std::string suspension_;
 };
 

@@ -5,15 +5,14 @@ import os
 import pathlib
 import shutil
 import threading
-import urllib.request
 
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, text_format
 
 from clients import clients
 from harness import rdkafka
-from harness.cluster import Cluster
-from harness.processes import free_port, run
+from harness.processes import run
+from harness.registry import registry_cluster, registry_node
 from harness.venv import packages, require
 from harness.waiting import wait_until
 from compat.schemas.shop_messages import MONEY_FILE
@@ -24,35 +23,6 @@ pytestmark = pytest.mark.full
 GO_MODULE = "github.com/confluentinc/confluent-kafka-go/v2"
 KILLS = 4
 SCHEMAS_BETWEEN_KILLS = 5  # of each format
-
-
-def with_registry(broker):
-    """Turns the registry on for the broker's next start, and returns its URL."""
-    address = f"127.0.0.1:{free_port()}"
-    broker.properties["moldau.schema.registry.listener"] = f"PLAINTEXT://{address}"
-    return f"http://{address}"
-
-
-def get(url):
-    with urllib.request.urlopen(url, timeout=30) as response:
-        return json.load(response)
-
-
-def wait_until_served(url):
-    def served():
-        try:
-            return get(f"{url}/config")
-        except OSError:
-            return None
-    wait_until(served, 60, f"a registry at {url}")
-
-
-def empty_registry(context):
-    broker = context.new_broker()
-    url = with_registry(broker)
-    broker.start()
-    wait_until_served(url)
-    return url
 
 
 def node_and_modules():
@@ -69,13 +39,13 @@ def node_and_modules():
 
 def test_confluents_javascript_tests_pass(context):
     node, modules = node_and_modules()
-    url = empty_registry(context)
+    _, registry = registry_node(context)
     # Jest finds no tests below node_modules, and the registry's address is a constant of the package.
     folder = shutil.copytree(modules / "@confluentinc" / "schemaregistry", context.folder / "package")
     (context.folder / "node_modules").symlink_to(modules)
     constants = folder / "dist" / "test" / "test-constants.js"
     assert "'http://localhost:8081'" in constants.read_text()
-    constants.write_text(constants.read_text().replace("http://localhost:8081", url))
+    constants.write_text(constants.read_text().replace("http://localhost:8081", registry.url))
     config = {"rootDir": "dist", "transform": {}, "testTimeout": 60_000, "cacheDirectory": str(context.folder / "cache")}
     done = run([node, modules / "jest" / "bin" / "jest.js", "--config", json.dumps(config), "--runInBand", "--no-watchman", "--json",
                 "e2e/schemaregistry-client.spec.js"], cwd=folder, within=300)
@@ -101,15 +71,15 @@ def go_tests():
 
 def test_confluents_go_test_passes(context):
     installed = go_tests()
-    url = empty_registry(context)
+    _, registry = registry_node(context)
     shutil.copytree(installed / "test", context.folder / "schemaregistry" / "test")
     (context.folder / "kafka").mkdir()
-    (context.folder / "kafka" / "testconf.json").write_text(json.dumps({"SchemaRegistryURL": url}))
+    (context.folder / "kafka" / "testconf.json").write_text(json.dumps({"SchemaRegistryURL": registry.url}))
     done = run([installed / "schemaregistry.test", "-test.run", "^TestClient$", "-test.v"], cwd=context.folder / "schemaregistry")
     assert done.returncode == 0 and "--- PASS: TestClient" in done.stdout, done.stdout + done.stderr
     # Without its configuration the test passes against a mock. These are its traces in the real registry.
-    assert get(f"{url}/config")["compatibilityLevel"] == "NONE"
-    assert get(f"{url}/subjects?deleted=true") == ["schema9-key"]
+    assert registry.call("GET", "config")["compatibilityLevel"] == "NONE"
+    assert registry.request("GET", "/subjects?deleted=true") == (200, ["schema9-key"])
 
 
 def confluent(module=""):
@@ -190,10 +160,8 @@ def write_versions(cluster, urls, topic, written, stopping):
 
 
 def test_confluents_python_serializers_survive_kills_of_the_leader(context):
-    cluster = Cluster(context, ["moldau"] * 3, controller=None)
-    urls = [with_registry(broker) for broker in cluster.brokers.values()]
-    cluster.start()
-    wait_until_served(urls[0])
+    cluster, registries = registry_cluster(context, controller=None)
+    urls = [registry.url for registry in registries.values()]
     for topic in FORMATS:
         rdkafka.create(cluster, topic, replicas=3)
     confluent()  # before the threads import it at once
@@ -228,7 +196,6 @@ def test_confluents_python_serializers_survive_kills_of_the_leader(context):
     cluster.in_sync("_schemas", 3)
     all_ids = []
     for url, (topic, values) in zip(urls, written.items(), strict=True):
-        wait_until_served(url)
         client = confluent().SchemaRegistryClient({"url": url})  # with an empty cache
         records = [message.value() for message in rdkafka.read(cluster, topic, len(values))]
         for record, (value, new_deserializer) in zip(records, values, strict=True):

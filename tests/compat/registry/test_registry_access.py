@@ -1,6 +1,7 @@
 """Who may use the registry: logins, certificates, ACLs and the audit log."""
 import json
 
+from compat.security.sasl_nodes import jvm_options
 from harness import acls, sasl
 from harness.certificates import Authority
 from harness.commands import moldau
@@ -11,7 +12,7 @@ from harness.waiting import wait_until
 
 
 def audited(node, **fields):
-    events = [json.loads(line[line.index("{"):]) for line in node.log.read_text().splitlines() if '"event":' in line]
+    events = [json.loads(line[line.index("{"):line.rindex("}") + 1]) for line in node.log.read_text().splitlines() if '"event":' in line]
     return [event for event in events if fields.items() <= event.items()]
 
 
@@ -35,7 +36,7 @@ def test_the_acls_of_topics_apply_on_the_leader_and_through_other_brokers(contex
             assert writer.request(method, target, body)[0] == 403, target
         assert [Registry(port, login).request("GET", "/subjects")[0] for login in (None, ("writer", "wrong"))] == [401, 401]
 
-    leader = cluster.brokers[cluster.partitions("_schemas")[0]["leader"]]
+    leader = cluster.brokers[cluster.partitions("_schemas")[0]["leader_id"]]
     changes = wait_until(lambda: len(found := audited(leader, event="change", user="User:writer")) == 3 and found, 10, "three changes")
     assert {(event["action"], event["resource"]) for event in changes} == {("RegisterSchema", "subject:orders-value")}
     assert sorted(event["forwarded"] for event in changes) == [False, True, True]
@@ -50,6 +51,7 @@ def test_scram_users_and_tokens_log_in_and_a_changed_password_applies_at_once(co
     with IdentityProvider(context.folder / "provider") as provider:
         port = free_port()
         broker = context.new_broker(Registry(port).key("SASL") | provider.listener_properties(), kind="moldau")
+        broker.environment = jvm_options(provider.jvm_option)
         sasl.add_listener(broker, {"SCRAM-SHA-256": {}, "SCRAM-SHA-512": {}, "OAUTHBEARER": {}})
         broker.start()
 

@@ -6,7 +6,7 @@ import shutil
 from compat.schemas.shop_messages import PROTOS
 from harness import manual
 from harness.broker import MOLDAU
-from harness.commands import answer, at_terminal, lines, moldau
+from harness.commands import answer, at_terminal, moldau
 from harness.console import Console
 from harness.processes import run
 from harness.registry import record, registry_node
@@ -33,6 +33,7 @@ def test_the_guide_runs_as_written(context):
     broker, registry = registry_node(context)
     environment = manual.environment(XDG_CONFIG_HOME=context.folder / "config", MOLDAU_CONTEXT="guide")
     run([MOLDAU, "context", "add", "guide", "-b", broker.bootstrap], env=environment, check=True)
+    moldau(broker, "topic", "create", "orders")
     assert steps
     for line, shown in steps:
         done = run(["sh", "-c", line.replace("localhost:8081", f"127.0.0.1:{registry.port}")], cwd=context.folder, env=environment, terminal=True)
@@ -51,8 +52,9 @@ def test_files_are_registered_with_their_references_and_checked_against_their_su
     assert {"shop.Money", "id.json", "shop/money.proto"} < {row["subject"] for row in answer(broker, "schema", "list")}
 
     for topic, value in (("bills", {"total": {"units": 5}}), ("users", {"id": 7})):
+        moldau(broker, "topic", "create", topic)
         moldau(broker, "produce", topic, "--value-subject", f"{topic}-value", input=json.dumps(value).encode())
-        assert lines(broker, topic, "--decode", "--exit")[0]["value_json"] == value
+        assert json.loads(moldau(broker, "consume", topic, "--decode", "--exit").stdout) == value
     assert '"units":5' in json.dumps(Console(broker).post("/topics/bills/records/read", {"from": "earliest"})).replace("\\", "")
 
     write(context, {"money.avsc": money | {"fields": [{"name": "units", "type": "int"}]}})

@@ -21,9 +21,10 @@ def refusal(broker, *arguments, input=None):
 def health_message(broker):
     """Waits until the health check reports the registry."""
     def find():
-        verdict = json.loads(moldau(broker, "cluster", "health", "--format", "json", check=False).stdout)
-        return "schema_registry" in reasons(verdict) and json.dumps(verdict)
-    return wait_until(find, 30, "the reason schema_registry")
+        verdicts.append(json.loads(moldau(broker, "cluster", "health", "--format", "json", check=False).stdout))
+        return "schema_registry" in reasons(verdicts[-1]) and json.dumps(verdicts[-1])
+    verdicts = []
+    return wait_until(find, 30, lambda: f"the reason schema_registry: {verdicts[-1]}")
 
 
 def test_it_is_off_by_default_and_leaves_the_topic_alone(context):
@@ -103,13 +104,13 @@ def test_skipping_the_last_records_stops_changes_until_the_next_id_is_set(contex
     segment = next((broker.data / "_schemas-0").glob("*.log"))
     flip_bit(segment, segment.read_bytes().rindex(b"string"))
     moldau_json(broker, "storage scrub _schemas", 1)
-    moldau(broker, "storage", "skip", "_schemas", "--partition", "0", "--offsets", "2-3")
+    moldau(broker, "storage", "skip", "_schemas", "--partition", "0", "--offsets", "3-4", "--yes")
     broker.stop()
     broker.start()
     status, response = registry.try_register("c", "long")
     assert status == 500 and "moldau schema resume" in response["message"], response
     assert registry.register("a", "int") == 1
-    assert "offset 2" in health_message(broker)
+    assert "offset 3" in health_message(broker)
     moldau(broker, "schema", "resume", "--next-id", "100")
     assert registry.register("c", "long") == 100
 
@@ -123,7 +124,7 @@ def test_an_unclean_election_stops_changes(context):
     for number in (1, 2):
         cluster.brokers[number].stop()
     stale = cluster.brokers[3].start()
-    moldau(stale, "elect", "unclean", "_schemas", "--yes")
+    moldau(stale, "elect", "unclean", "_schemas")
     assert registries[3].register("a", "int") == 1
     assert "elected uncleanly" in health_message(stale)
     assert registries[3].try_register("c", "long")[0] == 500

@@ -6,12 +6,9 @@ stores it, while the requests have the original texts. Its tombstones have an em
 """
 import json
 import pathlib
-import urllib.error
-import urllib.request
 
 from harness import rdkafka
-from harness.processes import free_port
-from harness.waiting import wait_until
+from harness.registry import Registry
 
 HIGHEST_ID = 16  # of a schema that has been deleted permanently
 ERASED = {"/schemas/ids/10", f"/schemas/ids/{HIGHEST_ID}"}
@@ -21,27 +18,16 @@ def recorded(name):
     return [json.loads(line) for line in (pathlib.Path(__file__).parent / "karapace" / f"{name}.jsonl").read_text().splitlines()]
 
 
-def call(url, method, path, body=None):
-    request = urllib.request.Request(url + path, body and json.dumps(body).encode(), {"Content-Type": "application/json"}, method=method)
-    try:
-        with urllib.request.urlopen(request, timeout=30) as response:
-            return response.status, json.load(response)
-    except urllib.error.HTTPError as error:
-        return error.code, json.load(error)
-
-
 def taken_over(context):
-    """The URL of a registry that has loaded Karapace's records."""
+    """A registry whose topic has Karapace's records."""
     broker = context.new_broker().start()
     rdkafka.create(broker, "_schemas", config={"cleanup.policy": "compact"})
     rdkafka.produce_all(broker, "_schemas", recorded("records"))
     broker.stop()
-    address = f"127.0.0.1:{free_port()}"
-    broker.properties["moldau.schema.registry.listener"] = f"PLAINTEXT://{address}"
+    registry = Registry()
+    broker.properties |= registry.key()
     broker.start()
-    url = f"http://{address}"
-    wait_until(lambda: call(url, "GET", "/subjects")[0] == 200, 60, "the registry to load the topic")
-    return url
+    return registry
 
 
 def comparable(status, response):
@@ -61,14 +47,14 @@ def expected(exchange):
 
 
 def test_a_topic_of_karapace_is_served_with_its_ids_and_versions(context):
-    url = taken_over(context)
+    registry = taken_over(context)
     for exchange in recorded("responses"):
         method, path = exchange["method"], exchange["path"]
-        status, response = call(url, method, path, exchange["body"])
+        status, response = registry.request(method, path, exchange["body"])
         if method == "POST" and path.endswith("/versions") and status == 200:
             response = {"id": response["id"]}  # Karapace returns nothing else
         elif method == "POST":
             response.pop("references", None)  # Karapace omits them from a lookup
         assert comparable(status, response) == expected(exchange), f"{method} {path}"
-    status, response = call(url, "POST", "/subjects/new-value/versions", {"schema": '"double"'})
+    status, response = registry.request("POST", "/subjects/new-value/versions", {"schema": '"double"'})
     assert status == 200 and response["id"] > HIGHEST_ID, response
