@@ -41,19 +41,18 @@ std::vector<Error> SpecSchemas::plan(Session& session, const std::string& spec_p
 
 Status SpecSchemas::plan_subject(Session& session, const ClusterSpec::Subject& subject) {
   TRY_ASSIGN(registry::SchemaSource source, read_new_schema(session, subject.file));
+  for (const registry::SchemaText& reference : source.references)
+    if (const std::string name = subject_of_reference(source.type, reference);
+        references_.emplace(name, reference.text).first->second != reference.text)
+      return invalid_config(fmt::format(
+          "another schema of this file refers to a different {}, but both would share that subject", name));
   TRY_ASSIGN(const std::string level, admin_->level(subject.name));
   Change change{subject};
   if (!subject.level.empty() && subject.level != level) change.old_level = level;
   TRY_ASSIGN(const std::optional<Registration> present, find_registration(*admin_, subject.name, source));
   if (!present) {
-    TRY_ASSIGN(
-        const SchemaVerdict verdict,
-        compare_with_subject(*admin_, subject.name, source, subject.level.empty() ? level : subject.level));
-    if (!verdict.errors.empty())
-      return invalid_config(
-          fmt::format("{} is incompatible with {}", subject.file.path, fmt::join(verdict.errors, "; ")));
-    for (const std::string& warning : verdict.warnings)
-      session.warn(fmt::format("subject {}: {}", subject.name, warning));
+    TRY(require_compatible(session, *admin_, subject.name, source,
+                           subject.level.empty() ? level : subject.level));
     change.source = std::move(source);
   }
   changes_.push_back(std::move(change));

@@ -26,6 +26,7 @@ class SpecSchemas {
 
   std::optional<registry::RegistryAdmin> admin_;
   std::vector<Change> changes_;
+  std::map<std::string, std::string> references_;  // their texts, by subject
 };
 
 }  // namespace moldau::cli

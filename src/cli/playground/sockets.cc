@@ -90,10 +90,10 @@ Result<io::Descriptor> listen_on_loopback(int port) {
   io::Descriptor socket = reusing_socket();
   if (bind_and_listen(socket, loopback_socket_address(port))) return socket;
   const char* why = std::strerror(errno);
-  return fail(
-      ErrorCode::kUnknownServerError,
-      fmt::format("cannot listen on {}: {}. Free the port, or choose others with --port and --admin-port",
-                  loopback_address(port), why));
+  return fail(ErrorCode::kUnknownServerError,
+              fmt::format("cannot listen on {}: {}. Free the port, or choose others with --port, "
+                          "--admin-port or --schema-registry-port",
+                          loopback_address(port), why));
 }
 
 io::Descriptor connect_to_loopback(int port, Duration limit) {

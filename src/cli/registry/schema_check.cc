@@ -68,7 +68,8 @@ Result<CheckResult> judge_schema(Session& session, const SchemaCheck& check) {
 }
 
 std::string conclusion_of(const std::string& path, const CheckResult& result) {
-  if (result.other.empty()) return path + " is valid";
+  if (result.other.empty())
+    return path + (result.verdict.errors.empty() ? " is valid" : " has an incompatible reference");
   const std::string direction = lower_case(result.level.substr(0, result.level.find('_')));
   return fmt::format("{} is {}{} compatible with {}", path, result.verdict.errors.empty() ? "" : "not ",
                      direction == "full" ? "fully" : direction, result.other);

@@ -108,6 +108,9 @@ Status show_registered(Session& session, RegistryAdmin& admin, const SchemaArgum
 Status register_file(Session& session, RegistryAdmin& admin, const SchemaArguments& given) {
   const auto source = read_new_schema(session, given.file);
   if (!source) return invalid_config(source.error().message);
+  // First, so that a refused schema leaves neither a new level nor new versions of its references.
+  TRY_ASSIGN(const std::string level, given.level.empty() ? admin.level(given.subject) : given.level);
+  TRY(require_compatible(session, admin, given.subject, *source, level));
   if (!given.level.empty()) TRY(set_level(admin, given.subject, given.level));
   TRY_ASSIGN(const Registration added, register_source(admin, given.subject, *source));
   session.conclude(
@@ -182,7 +185,7 @@ void add_schema_actions(CommandLine& line) {
   add_subject(add_version, "the subject, such as orders-value")->required();
   add_schema_file_options(add_version, given->file);
   add_level_option(add_version, given->level,
-                   "first set the subject's level, such as full or backward_transitive");
+                   "also set the subject's level, such as full or backward_transitive");
 
   add_schema_check(line);
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <ostream>
+#include <set>
 
 #include "base/text_decoder.h"
 #include "cli/registry/schema_actions.h"
@@ -25,7 +26,7 @@ class SchemaExport {
   explicit SchemaExport(RegistryAdmin& admin) : admin_(admin) {}
 
   Result<std::string> run() {
-    TRY_ASSIGN(const json::Value subjects, admin_.call("GET", "/subjects?deleted=true"));
+    TRY_ASSIGN(const json::Value subjects, admin_.call("GET", "/subjects?deleted=true&complete=true"));
     for (const json::Value& subject : json::elements(&subjects))
       TRY(read_subject(std::string(json::as_string(&subject).value_or(""))));
     TRY(read_config("", "/config"));
@@ -167,15 +168,26 @@ class SchemaImport {
   }
 
  private:
-  Status import_lines(const ExportFile& file) {
+  Status import_versions(const ExportFile& file) {
     std::vector<const ExportLine*> deleted;
+    std::set<VersionName> refused;
     for (const ExportLine& line : file.versions) {
+      const auto listed = registry::ListedVersion::read(line.value);
       json::Value body = line.value;
       body.get_object().erase("deleted");
       body.get_object().erase("subject");
+      // The registry may have another schema under the name of a refused version.
+      const bool lacks_reference = std::ranges::any_of(listed.references, [&](const auto& each) {
+        return refused.contains({each.subject, each.version});
+      });
       TRY_ASSIGN(const bool is_accepted,
-                 accept(line, admin_.call("POST", "/subjects/" + line.segment + "/versions", body)));
-      if (is_accepted) ++imported_;
+                 accept(line, lacks_reference
+                                  ? invalid_config("it refers to a version that was refused")
+                                  : admin_.call("POST", "/subjects/" + line.segment + "/versions", body)));
+      if (is_accepted)
+        ++imported_;
+      else
+        refused.emplace(listed.subject, listed.version);
       if (is_accepted && registry::is_true(json::find(&line.value, "deleted"))) deleted.push_back(&line);
     }
     // A version can be deleted only after those that refer to it.
@@ -184,6 +196,11 @@ class SchemaImport {
       TRY(accept(*deleted[i], admin_.find("DELETE", fmt::format("/subjects/{}/versions/{}",
                                                                 deleted[i]->segment, version))));
     }
+    return {};
+  }
+
+  Status import_lines(const ExportFile& file) {
+    TRY(import_versions(file));
     for (const ExportLine& line : file.configs) {
       json::Object config = json::find(&line.value, "config")->get_object();
       if (config.contains("compatibilityLevel"))

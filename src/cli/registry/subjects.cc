@@ -17,11 +17,22 @@ namespace {
 using registry::SchemaText;
 using registry::SchemaType;
 
-std::string avro_type_name(const SchemaText& file) {
-  const json::Value root = json::parse(file.text, registry::kMaxSchemaDepth).value_or(nullptr);
-  const std::string name(json::as_string(json::find(&root, "name")).value_or(file.name));
-  const std::string_view space = json::as_string(json::find(&root, "namespace")).value_or("");
-  return name.contains('.') || space.empty() ? name : fmt::format("{}.{}", space, name);
+Status add_comparisons(registry::RegistryAdmin& admin, const std::string& subject,
+                       const registry::SchemaSource& source, const std::string& level,
+                       const std::string& label, SchemaVerdict& verdict) {
+  TRY_ASSIGN(const std::vector<int32_t> versions, admin.versions(subject, false));
+  const size_t count = registry::versions_to_compare(level, versions.size());
+  if (count == 0) return {};
+  TRY_ASSIGN(const std::optional<Registration> present, find_registration(admin, subject, source));
+  for (size_t i = 0; i < count && !present; ++i) {
+    const int32_t version = versions[versions.size() - 1 - i];
+    const std::string prefix = fmt::format("version {}{}: ", version, label);
+    TRY_ASSIGN(const registry::SchemaSource older, admin.source(subject, version));
+    const auto findings = registry::check_compatibility(source, older, registry::direction_of(level));
+    if (!findings) return invalid_config(prefix + findings.error().message);
+    verdict.add(*findings, prefix);
+  }
+  return {};
 }
 
 // Visits a schema's references depth first, each once.
@@ -33,7 +44,7 @@ class SourceRegistrar {
   Result<std::optional<Registration>> visit(const std::string& subject, const SchemaText& file) {
     json::Array references;
     for (const SchemaText& other : source_.references) {
-      const std::string name = source_.type == SchemaType::kAvro ? avro_type_name(other) : other.name;
+      const std::string name = subject_of_reference(source_.type, other);
       if (&other == &file || !uses(file, name)) continue;
       const auto [known, is_first] = versions_.try_emplace(name, 0);
       if (is_first) {
@@ -113,17 +124,36 @@ void SchemaVerdict::add(const registry::Findings& findings, const std::string& p
 
 Result<SchemaVerdict> compare_with_subject(registry::RegistryAdmin& admin, const std::string& subject,
                                            const registry::SchemaSource& source, const std::string& level) {
-  TRY_ASSIGN(const std::vector<int32_t> versions, admin.versions(subject, false));
   SchemaVerdict verdict;
-  for (size_t i = 0; i < registry::versions_to_compare(level, versions.size()); ++i) {
-    const int32_t version = versions[versions.size() - 1 - i];
-    const std::string prefix = fmt::format("version {}: ", version);
-    TRY_ASSIGN(const registry::SchemaSource older, admin.source(subject, version));
-    const auto findings = registry::check_compatibility(source, older, registry::direction_of(level));
-    if (!findings) return invalid_config(prefix + findings.error().message);
-    verdict.add(*findings, prefix);
+  TRY(add_comparisons(admin, subject, source, level, "", verdict));
+  for (size_t i = 0; i < source.references.size(); ++i) {
+    registry::SchemaSource part{
+        .type = source.type, .root = source.references[i], .references = source.references};
+    part.references.erase(part.references.begin() + static_cast<ptrdiff_t>(i));
+    const std::string name = subject_of_reference(part.type, part.root);
+    TRY_ASSIGN(const std::string its_level, admin.level(name));
+    TRY(add_comparisons(admin, name, part, its_level, " of " + escape_controls(name), verdict));
   }
   return verdict;
+}
+
+Status require_compatible(Session& session, registry::RegistryAdmin& admin, const std::string& subject,
+                          const registry::SchemaSource& source, const std::string& level) {
+  TRY_ASSIGN(const SchemaVerdict verdict, compare_with_subject(admin, subject, source, level));
+  if (!verdict.errors.empty())
+    return invalid_config(
+        fmt::format("{} is incompatible with {}", source.root.name, fmt::join(verdict.errors, "; ")));
+  for (const std::string& warning : verdict.warnings)
+    session.warn(fmt::format("subject {}: {}", subject, warning));
+  return {};
+}
+
+std::string subject_of_reference(SchemaType type, const SchemaText& reference) {
+  if (type != SchemaType::kAvro) return reference.name;
+  const json::Value root = json::parse(reference.text, registry::kMaxSchemaDepth).value_or(nullptr);
+  const std::string name(json::as_string(json::find(&root, "name")).value_or(reference.name));
+  const std::string_view space = json::as_string(json::find(&root, "namespace")).value_or("");
+  return name.contains('.') || space.empty() ? name : fmt::format("{}.{}", space, name);
 }
 
 Result<std::optional<Registration>> find_registration(registry::RegistryAdmin& admin,

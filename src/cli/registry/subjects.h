@@ -19,9 +19,18 @@ struct SchemaVerdict {
   void add(const registry::Findings& findings, const std::string& prefix);
 };
 
-// Compares here, and not in the registry, because the schema's references may not be registered yet.
+// Also compares each reference that has changed with its own subject.
+// It compares here, and not in the registry, because the schema's references may not be registered yet.
 Result<SchemaVerdict> compare_with_subject(registry::RegistryAdmin& admin, const std::string& subject,
                                            const registry::SchemaSource& source, const std::string& level);
+
+// The same, but an incompatible schema is an error, and the warnings go to standard error.
+Status require_compatible(Session& session, registry::RegistryAdmin& admin, const std::string& subject,
+                          const registry::SchemaSource& source, const std::string& level);
+
+// The subject of one of a schema's references, as with Confluent's serializers: an import's path, an Avro type's full name, or
+// the name of a JSON Schema's file.
+std::string subject_of_reference(registry::SchemaType type, const registry::SchemaText& reference);
 
 struct Registration {
   int32_t version = 0;
@@ -29,8 +38,7 @@ struct Registration {
   bool is_new = false;
 };
 
-// Each reference has a subject of its own, as with Confluent's serializers: an import's path, an Avro type's full name, or the
-// name of a JSON Schema's file. Nothing: the subject lacks the schema.
+// Nothing: the subject lacks the schema.
 Result<std::optional<Registration>> find_registration(registry::RegistryAdmin& admin,
                                                       const std::string& subject,
                                                       const registry::SchemaSource& source);

@@ -86,11 +86,11 @@ std::string context_from_environment() {
 
 Result<std::optional<Context>> select_context(const std::string& name) {
   std::string selected = name.empty() ? context_from_environment() : name;
-  if (selected == kNoContext) return std::optional<Context>();
   // Under `moldau run`. The current context may be a real cluster.
   if (const char* servers = std::getenv("KAFKA_BOOTSTRAP_SERVERS");
-      servers && selected.empty() && std::getenv("MOLDAU_RUN_DIR"))
+      servers && (selected.empty() || selected == kNoContext) && std::getenv("MOLDAU_RUN_DIR"))
     return std::optional(Context{.bootstrap_servers = servers});
+  if (selected == kNoContext) return std::optional<Context>();
   TRY_ASSIGN(const ContextFile file, load_contexts());
   if (selected.empty()) selected = file.current();
   if (selected.empty()) return std::optional<Context>();

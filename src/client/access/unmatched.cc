@@ -142,7 +142,10 @@ MatchWarnings password_warnings(std::string_view password) {
 
 bool can_match_topics(std::string_view name, bool is_prefix) {
   if (name == "*") return !is_prefix;
-  return is_legal_topic_name(name) || (is_prefix && is_legal_topic_name(std::string(name) + "a"));
+  // The schema registry authorizes a Protobuf import, such as shop/money.proto, as a topic of that name.
+  std::string plain(name);
+  std::ranges::replace(plain, '/', '-');
+  return is_legal_topic_name(plain) || (is_prefix && is_legal_topic_name(plain + "a"));
 }
 
 std::string matching_host(std::string_view host) {

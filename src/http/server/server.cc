@@ -267,7 +267,7 @@ io::IoResult<io::Endpoint> Server::listen(io::Transport& transport, const io::En
   io::Lane* lane = &lane_;
   auto listener = transport.listen(at, std::span<io::Lane* const>(&lane, 1),
                                    [this](io::Lane&, std::unique_ptr<io::Socket> socket) {
-                                     if (!listener_ || !make_room()) return;  // closes it
+                                     if (!listener_ || !is_accepting_ || !make_room()) return;  // closes it
                                      auto connection = std::make_shared<Connection>(*this, std::move(socket));
                                      connections_.push_back(connection);
                                      connection->place = std::prev(connections_.end());

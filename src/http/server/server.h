@@ -41,6 +41,8 @@ class Server {
   // A request goes to the last added handler that serves its path. The handler outlives the connections.
   void add(Handler& handler, Traffic traffic) { handlers_.emplace_front(&handler, traffic); }
   io::IoResult<io::Endpoint> listen(io::Transport& transport, const io::Endpoint& at);
+  // While it is false, the port stays bound, but each new connection is closed at once.
+  void set_accepting(bool is_accepting) { is_accepting_ = is_accepting; }
   void close();
 
  private:
@@ -53,6 +55,7 @@ class Server {
   std::list<std::pair<Handler*, Traffic>> handlers_;
   size_t buffered_bytes_ = 0;
   size_t application_requests_ = 0;  // being handled or responded to
+  bool is_accepting_ = true;
   std::unique_ptr<io::Listener> listener_;
   std::list<std::shared_ptr<Connection>> connections_;  // the one that has waited longest is first
 };

@@ -28,9 +28,13 @@ bool Permissions::may_read(std::string_view subject) const {
   return !legal_topic_of(subject) || may(AclOperation::kRead, subject) || may(AclOperation::kWrite, subject);
 }
 
+std::string_view Permissions::topic_for_acls(std::string_view subject) {
+  return legal_topic_of(subject).value_or(subject);
+}
+
 bool Permissions::may(AclOperation operation, std::string_view subject) const {
   if (is_administrator_) return true;
-  const std::string_view topic = legal_topic_of(subject).value_or(subject);
+  const std::string_view topic = topic_for_acls(subject);
   return (acls_->decide(requester_, ResourceType::kTopic, topic).allowed & authorizer::bit(operation)) != 0;
 }
 

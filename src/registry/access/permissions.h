@@ -18,6 +18,7 @@ class Permissions {
   bool may_read(std::string_view subject) const;
   // Needs the operation on the subject's topic, or else on a topic that has the subject's own name.
   bool may(authorizer::AclOperation operation, std::string_view subject) const;
+  static std::string_view topic_for_acls(std::string_view subject);  // the one that may() uses
 
  private:
   std::shared_ptr<const authorizer::Authorizer> acls_;

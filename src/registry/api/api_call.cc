@@ -15,8 +15,10 @@ namespace moldau::registry {
 namespace {
 
 std::unexpected<Refusal> denied(authorizer::AclOperation operation, std::string_view subject) {
-  return refuse(Code::kDenied, fmt::format("User is denied operation {} on Subject: {}",
-                                           authorizer::name_of(operation), subject));
+  return refuse(
+      Code::kDenied,
+      fmt::format("User is denied operation {0} on Subject: {1}. It needs an ACL for {0} on the topic {2}.",
+                  authorizer::name_of(operation), subject, Permissions::topic_for_acls(subject)));
 }
 
 }  // namespace

@@ -13,12 +13,17 @@ Refusable<void> require_unreferenced(const ApiCall& call, const Versions& target
   const Versions referrers =
       referrers_of(call.store, targets, is_permanent ? Deleted::kIncluded : Deleted::kLeftOut);
   if (referrers.empty()) return {};
+  const Version& first = *referrers.front();
   return refuse(
       Code::kReferenced,
       fmt::format(
           "One or more references exist to the schema {{magic=1,keytype=SCHEMA,subject={},version={}}}. "
-          "Delete the schema with id {} first{}.",
-          call.subject, targets.back()->number, referrers.front()->id, is_permanent ? ", permanently" : ""));
+          "First delete {}{}.",
+          call.subject, targets.back()->number,
+          call.permissions.may_read(first.subject)
+              ? fmt::format("version {} of {}", first.number, first.subject)
+              : fmt::format("the schema with id {}", first.id),
+          is_permanent ? ", permanently" : ""));
 }
 
 // A subject's settings go with its last version that is not deleted.

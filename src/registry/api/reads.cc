@@ -116,6 +116,12 @@ Handled list_versions_of_id(ApiCall& call) {
 }
 
 Handled list_subjects(ApiCall& call) {
+  // For an export, which must not pass for a whole one.
+  if (call.flag("complete"))
+    for (const Version* each : call.store.versions_with_prefix("", call.deleted()))
+      if (!call.permissions.may_read(each->subject))
+        return refuse(Code::kDenied,
+                      "User is denied operation Read on some subjects. Alter on the cluster allows all.");
   const bool only_deleted = call.flag("deletedOnly");
   Versions latest =
       latest_of_each_subject(readable_versions(call, only_deleted ? Deleted::kIncluded : call.deleted()));

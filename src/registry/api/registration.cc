@@ -41,8 +41,9 @@ Handled import_schema(ApiCall& call, const Candidate& candidate, int32_t id) {
   const Versions users = call.store.versions_with_id(id, Deleted::kIncluded);
   for (const Version* user : users)
     if (!user->schema->is_same_as(candidate.schema()))
-      return refuse(Code::kNotPermitted,
-                    fmt::format("Overwrite new schema with id {} is not permitted.", id));
+      return refuse(Code::kNotPermitted, fmt::format("Overwrite new schema with id {} is not permitted. The "
+                                                     "subject {} has another schema with that id.",
+                                                     id, user->subject));
   for (const Version* user : users)
     if (user->subject == call.subject && (number ? user->number == *number : !user->is_deleted))
       return registered(*user);

@@ -15,18 +15,23 @@ using namespace moldau::registry;
 
 namespace {
 
-// With | for the zero byte and ~ for the byte 1.
+// With | for the zero byte and a line break for the byte 1.
 constexpr std::string_view kApiSeeds[] = {
-    R"(POST|/subjects/a/versions|{"schema":"\"int\"","metadata":{"properties":{"k":"v"}}}~GET|/subjects/a/metadata?key=k&value=v|~)"
-    R"(POST|/subjects/b/versions|{"schema":"\"long\"","references":[{"name":"a","subject":"a","version":-1}]}~)"
-    R"(DELETE|/subjects/b|~DELETE|/subjects/b/versions/1?permanent=true|~GET|/schemas?offset=1&limit=2|)",
-    R"(PUT|/mode?force=true|{"mode":"IMPORT"}~POST|/subjects/a/versions|{"schema":"{}","schemaType":"JSON","id":7,"version":2}~)"
-    R"(PUT|/config/a|{"compatibility":"FULL","normalize":true}~PUT|/moldau/next-id|{"nextId":9})",
-    R"(LOG|{"keytype":"SCHEMA","subject":"a","version":1,"seq":0}|{"id":3,"schema":"\"int\"","deleted":true}~)"
-    R"(LOG|{"keytype":"CLEAR_SUBJECT","subject":null}|{}~LOG|{"keytype":"CONFIG"}|{"compatibilityLevel":"NONE"})",
-    R"(TEXT|PROTOBUF|syntax="proto3";package p;import "google/protobuf/any.proto";option java_package="x";)"
-    R"(message M{map<int32,E> m=1;optional M o=2 [deprecated=true,(a.b)=1];oneof k{google.protobuf.Any a=3;}enum E{Z=0;}reserved 9;})"
-    R"(service S{rpc C(M)returns(M);})",
+    R"(POST|/subjects/a/versions|{"schema":"\"int\"","metadata":{"properties":{"k":"v"}}}
+GET|/subjects/a/metadata?key=k&value=v|
+POST|/subjects/b/versions|{"schema":"\"long\"","references":[{"name":"a","subject":"a","version":-1}]}
+DELETE|/subjects/b|
+DELETE|/subjects/b/versions/1?permanent=true|
+GET|/schemas?offset=1&limit=2|)",
+    R"(PUT|/mode?force=true|{"mode":"IMPORT"}
+POST|/subjects/a/versions|{"schema":"{}","schemaType":"JSON","id":7,"version":2}
+PUT|/config/a|{"compatibility":"FULL","normalize":true}
+PUT|/moldau/next-id|{"nextId":9})",
+    R"(LOG|{"keytype":"SCHEMA","subject":"a","version":1,"seq":0}|{"id":3,"schema":"\"int\"","deleted":true}
+LOG|{"keytype":"CLEAR_SUBJECT","subject":null}|{}
+LOG|{"keytype":"CONFIG"}|{"compatibilityLevel":"NONE"})",
+    R"(TEXT|PROTOBUF|syntax="proto3";package p;import "google/protobuf/any.proto";message M{map<int32,E> m=1;enum E{Z=0;}reserved 9;}
+TEXT|PROTOBUF|option java_package="x";message M{optional M o=2 [deprecated=true,(a.b)=1];oneof k{int32 a=3;}}service S{rpc C(M)returns(M);})",
     R"(TEXT|PROTOBUF|CgdkZWZhdWx0EgFhIhQKAU0SCQoBeBgBIAEoBUoECAkQCmIGcHJvdG8z)",
     R"(TEXT|AVRO|{"type":"record","name":"R","namespace":"n","fields":[{"name":"a","type":["null",{"type":"array","items":"R"}]}]})",
 };
@@ -63,7 +68,7 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   for (const std::string_view seed : kApiSeeds) {
     std::string input(seed);
     std::ranges::replace(input, '|', '\0');
-    std::ranges::replace(input, '~', '\1');
+    std::ranges::replace(input, '\n', '\1');
     std::ofstream(std::string((*argv)[2]) + "/seed" + std::to_string(count++)) << input;
   }
   std::exit(0);

@@ -148,7 +148,7 @@ Handled put_mode(ApiCall& call) {
                                                    : call.store.versions_of(call.subject, Deleted::kLeftOut);
     if (!existing.empty()) return refuse(Code::kNotPermitted, "Cannot import since found existing subjects");
   }
-  const json::Object value{{"mode", *mode}};
+  json::Object value{{"mode", *mode}};
   put_setting(call, KeyType::kMode, value);
   return value;
 }

@@ -100,8 +100,9 @@ void HostedStore::finish(ShardOperation& operation, Job job, Outcome outcome) {
                   fmt::format("The change cannot be written to _schemas: {}", error_name(refused))}));
   record_at_.reset();
   report_problem();
+  audit::Event event = audit_of(*job.call, outcome);
   // The shard may be gone when this runs.
-  operation.when_committed([audit = audit_of(*job.call, outcome), log = p_.audit, job = std::move(job),
+  operation.when_committed([audit = std::move(event), log = p_.audit, job = std::move(job),
                             body = std::move(outcome.body)](ErrorCode error) mutable {
     if (error != ErrorCode::kNone) audit.result = error_name(ErrorCode::kRequestTimedOut);
     if (log) log->write(std::move(audit));

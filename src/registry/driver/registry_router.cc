@@ -58,12 +58,21 @@ void RegistryRouter::route(ports::RegistryCall call, Done done) {
 }
 
 void RegistryRouter::set_takeover_due(bool is_due) {
+  is_due_ = is_due;
+  continue_takeover();
+}
+
+// It also goes on after the call that began it has failed, so that the health check reports the obstacle for as long as it lasts.
+void RegistryRouter::continue_takeover() {
   if (!lifetime_.watch().alive()) return;
-  p_.on_obstacle(is_due ? takeover_.obstacle() : "");
-  if (!is_due) return takeover_timer_.cancel();
-  // This lane gets each image a little after the caller.
-  if (!is_registry_on(image()) && image().topic(kSchemasTopic)) takeover_.advance();
-  takeover_timer_ = lane_.after(kTakeoverInterval, [this] { set_takeover_due(true); });
+  const bool has_topic = image().topic(kSchemasTopic) != nullptr;
+  const bool is_ready = has_topic && is_registry_on(image());
+  if (is_ready) is_called_ = false;
+  p_.on_obstacle(is_due_ || is_called_ ? takeover_.obstacle() : "");
+  if (!is_due_ && !is_called_) return takeover_timer_.cancel();
+  // This lane gets each image a little after the caller of set_takeover_due().
+  if (!is_ready && (has_topic || is_called_)) takeover_.advance();
+  takeover_timer_ = lane_.after(kTakeoverInterval, [this] { continue_takeover(); });
 }
 
 void RegistryRouter::close() {
@@ -82,7 +91,7 @@ void RegistryRouter::attempt(Pending pending) {
         {Code::kOff,
          "The schema registry is off. To turn it on, set moldau.schema.registry.listener on the brokers."}));
   if (!is_registry_on(image()) || !topic) {
-    takeover_.advance();
+    std::exchange(is_called_, true) ? takeover_.advance() : continue_takeover();
     return retry_later(std::move(pending), takeover_.obstacle().empty() ? "The schema registry is starting."
                                                                         : takeover_.obstacle());
   }

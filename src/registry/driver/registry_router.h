@@ -47,6 +47,7 @@ class RegistryRouter {
   };
 
   const ClusterImage& image() const { return *p_.takeover.links.image(); }
+  void continue_takeover();
   void attempt(Pending pending);
   void forward(BrokerId leader, Pending pending);
   void retry_later(Pending pending, std::string cause);
@@ -60,6 +61,8 @@ class RegistryRouter {
   std::vector<Pending> waiting_;
   io::Timer retry_timer_, takeover_timer_;
   IdCache cache_;
+  bool is_due_ = false;
+  bool is_called_ = false;  // a call has found the registry off, and it is not on yet
   io::Lifetime lifetime_;
 };
 

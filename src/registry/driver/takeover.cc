@@ -78,8 +78,9 @@ void Takeover::create_topic() {
                          const auto& created = response->message.topics.at(0);
                          Status outcome = status_of_step(created.error_code, created.error_message);
                          if (!outcome && outcome.error().code == ErrorCode::kInvalidReplicationFactor)
-                           outcome.error().message +=
-                               " _schemas gets as many replicas as offsets.topic.replication.factor says.";
+                           outcome.error().message =
+                               "_schemas needs more brokers. Start them, or set "
+                               "offsets.topic.replication.factor to at most the number of brokers.";
                          end_step(outcome);
                        }));
 }

@@ -125,9 +125,9 @@ void HttpLogin::accept(Exchange& exchange, const sasl::Identity& identity) {
 void HttpLogin::reject(const std::shared_ptr<Exchange>& exchange) {
   net::audit_login(p_.audit, exchange->client, kHttpClientId, exchange->mechanism, exchange->cause);
   delays_[exchange.get()] = p_.lane.after(p_.mechanisms.options().failure_delay, [this, exchange] {
-    const std::shared_ptr<Exchange> kept = exchange;  // the next line destroys this closure
-    delays_.erase(kept.get());
-    kept->done(sasl::login_failed("Unauthorized"));
+    Done done = std::move(exchange->done);
+    delays_.erase(exchange.get());  // it may destroy this closure
+    done(sasl::login_failed("Unauthorized"));
   });
 }
 

@@ -33,6 +33,7 @@ RegistryListener::RegistryListener(Parts parts)
   if (p_.mechanisms)
     login_.emplace(HttpLogin::Parts{p_.runtime, p_.lane, *p_.mechanisms, p_.images, p_.audit});
   server_.add(*this, http::Traffic::kApplication);
+  server_.set_accepting(false);
 }
 
 void RegistryListener::listen(io::Endpoint at, std::function<void(io::IoResult<io::Endpoint>)> done) {
@@ -43,7 +44,7 @@ void RegistryListener::listen(io::Endpoint at, std::function<void(io::IoResult<i
 }
 
 void RegistryListener::open() {
-  p_.lane.run([this] { is_open_ = true; });
+  p_.lane.run([this] { server_.set_accepting(true); });
 }
 
 void RegistryListener::stop() {
@@ -56,7 +57,6 @@ void RegistryListener::stop() {
 
 std::optional<http::Response> RegistryListener::check(const http::Request& request) {
   const http::RequestHead& head = request.head;
-  if (!is_open_) return response_of({Code::kUnavailable, "The broker is starting."});
   if (login_ && !head.header("authorization")) return response_of({Code::kUnauthorized, "Unauthorized"});
   // Otherwise any web page could change the schemas of a registry that its visitor can reach.
   if (head.header("origin") && head.method != "GET" && head.method != "HEAD")

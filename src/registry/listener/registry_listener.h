@@ -28,7 +28,8 @@ class RegistryListener final : private http::Handler {
   explicit RegistryListener(Parts parts);
 
   void listen(io::Endpoint at, std::function<void(io::IoResult<io::Endpoint>)> done);
-  void open();  // until then, the node is starting, and requests get 503
+  // Until then, the node is starting, and closes each connection. After a 503, Java's client would not try its other URLs.
+  void open();
   void stop();
 
  private:
@@ -43,7 +44,6 @@ class RegistryListener final : private http::Handler {
   http::Server server_;
   std::map<uint64_t, Done> pending_;  // each holds a connection, which must not leave the lane
   uint64_t last_request_ = 0;
-  bool is_open_ = false;
 };
 
 }  // namespace moldau::registry

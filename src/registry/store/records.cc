@@ -22,10 +22,9 @@ std::string RecordKey::text() const {
 Result<RecordKey> read_record_key(const json::Value& key) {
   const auto name = json::as_string(json::find(&key, "keytype"));
   if (!name) return invalid_request("its key has no keytype");
-  const RecordKey read{
-      static_cast<KeyType>(std::ranges::find(kKeyTypeNames, *name) - std::begin(kKeyTypeNames)),
-      std::string(json::as_string(json::find(&key, "subject")).value_or("")),
-      json::as_integer<int32_t>(json::find(&key, "version")).value_or(0)};
+  RecordKey read{static_cast<KeyType>(std::ranges::find(kKeyTypeNames, *name) - std::begin(kKeyTypeNames)),
+                 std::string(json::as_string(json::find(&key, "subject")).value_or("")),
+                 json::as_integer<int32_t>(json::find(&key, "version")).value_or(0)};
   if (read.type == KeyType::kSchema && (read.subject.empty() || read.version < 1))
     return invalid_request("its key lacks a subject or a version");
   return read;

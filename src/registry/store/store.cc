@@ -77,9 +77,10 @@ Status Store::apply_version(const RecordKey& key, const json::Value& value) {
   const bool has_same_text = twin && twin->schema->type == schema.type && twin->schema->text == schema.text &&
                              twin->schema->references == schema.references;
   schema.fingerprint = has_same_text ? twin->schema->fingerprint : fingerprint_of(schema);
-  added.schema = has_same_text && twin->schema->is_same_as(schema)
-                     ? twin->schema
-                     : std::make_shared<const Schema>(std::move(schema));
+  if (has_same_text && twin->schema->is_same_as(schema))
+    added.schema = twin->schema;
+  else
+    added.schema = std::make_shared<Schema>(std::move(schema));
   put(std::move(added));
   return {};
 }

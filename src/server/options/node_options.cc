@@ -450,6 +450,13 @@ Status read_registry_listener(NodeOptions& options) {
                     kRegistryListenerKey, text, fmt::join(names, " or ")));
   Listener listener = *std::ranges::find(options.listeners, name, &Listener::name);
   TRY_ASSIGN(listener.address, parse_address(kRegistryListenerKey, text, text.substr(separator + 3)));
+  const io::Endpoint& own = listener.address;
+  for (const Listener& other : options.listeners)
+    if (own.port != 0 && other.address.port == own.port &&
+        (other.address.host == own.host || other.address.host.empty() || own.host.empty()))
+      return invalid_config(fmt::format(
+          "{}={} has the port of the listener {}. Give the registry a port of its own, such as 8081.",
+          kRegistryListenerKey, text, other.name));
   options.registry_listener = std::move(listener);
   return {};
 }

@@ -113,28 +113,33 @@ class RegistryWorkload final : public Workload {
   void step(RegistryCaller& caller) {
     if (is_ending_) return void(++stopped_callers_);
     const uint64_t kind = below(100);
-    const std::string subject =
-        kind < 20 ? std::string(kKeptSubject) : std::array{"library", "user", "other"}.at(below(3));
-    if (kind < 55) {
-      const RegistryRequest request = draw_registration(subject);
-      return send(caller, request, [this, subject, request](int status, const json::Value& response) {
-        if (status != 200) return;
-        ++registrations_;
-        ledger_.on_registered(subject, request.body, response);
-      });
-    }
-    if (kind < 80) {
-      const std::string version = below(2) == 0 ? "" : fmt::format("/versions/{}", 1 + below(3));
-      return send(caller,
-                  {"DELETE", fmt::format("/subjects/{}{}?permanent={}", subject, version, below(2) == 0)},
-                  [this](int status, const json::Value& response) {
-                    if (status == 200) world_.rare.met("registry: a deletion");
-                    if (json::serialize(response).contains("42206"))
-                      world_.rare.met("registry: a reference prevents a deletion");
-                  });
-    }
+    const std::string subject = std::array{"library", "user", "other"}.at(below(3));
+    if (kind < 55) return add_version(caller, kind < 20 ? std::string(kKeptSubject) : subject);
+    kind < 80 ? remove(caller, subject) : look_up(caller);
+  }
+
+  void add_version(RegistryCaller& caller, const std::string& subject) {
+    const RegistryRequest request = draw_registration(subject);
+    send(caller, request, [this, subject, request](int status, const json::Value& response) {
+      if (status != 200) return;
+      ++registrations_;
+      ledger_.on_registered(subject, request.body, response);
+    });
+  }
+
+  void remove(RegistryCaller& caller, const std::string& subject) {
+    const std::string version = below(2) == 0 ? "" : fmt::format("/versions/{}", 1 + below(3));
+    send(caller, {"DELETE", fmt::format("/subjects/{}{}?permanent={}", subject, version, below(2) == 0)},
+         [this](int status, const json::Value& response) {
+           if (status == 200) world_.rare.met("registry: a deletion");
+           if (json::serialize(response).contains("42206"))
+             world_.rare.met("registry: a reference prevents a deletion");
+         });
+  }
+
+  void look_up(RegistryCaller& caller) {
     const std::vector<int32_t>& kept = ledger_.kept_ids();
-    if (kind < 90 || kept.empty())
+    if (below(2) == 0 || kept.empty())
       return send(caller, {"GET", std::string(kListingPath)},
                   [this, known = kept.size()](int status, const json::Value& versions) {
                     if (status == 200) ledger_.on_listing(versions, known);

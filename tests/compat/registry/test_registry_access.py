@@ -31,6 +31,7 @@ def test_the_acls_of_topics_apply_on_the_leader_and_through_other_brokers(contex
         assert writer.try_register("shop.Shared", schema)[0] == 403
         admin.register("shop.Shared", record("Shared"))
         assert stranger.call("GET", "subjects") == ["shop.Shared"]
+        assert stranger.request("GET", "/subjects?complete=true")[0] == 403
         for method, target, body in (("DELETE", "/subjects/orders-value", None), ("PUT", "/config", {"compatibility": "NONE"}),
                                      ("PUT", "/config/orders-value", {"compatibility": "NONE"}), ("PUT", "/mode", {"mode": "READONLY"})):
             assert writer.request(method, target, body)[0] == 403, target

@@ -55,12 +55,14 @@ def test_files_are_registered_with_their_references_and_checked_against_their_su
         moldau(broker, "topic", "create", topic)
         moldau(broker, "produce", topic, "--value-subject", f"{topic}-value", input=json.dumps(value).encode())
         assert json.loads(moldau(broker, "consume", topic, "--decode", "--exit").stdout) == value
-    assert '"units":5' in json.dumps(Console(broker).post("/topics/bills/records/read", {"from": "earliest"})).replace("\\", "")
+    assert '"units":5' in json.dumps(Console(broker).post("/topics/bills/records/read", {"start": "oldest"})).replace("\\", "")
 
     write(context, {"money.avsc": money | {"fields": [{"name": "units", "type": "int"}]}})
     check = "schema check bill.avsc --reference money.avsc --subject bills-value"
     assert 'version 1: field "total.units"' in command(context, broker, check, 1)
-    assert "forward compatible" in command(context, broker, f"{check} --compatibility forward")
+    assert command(context, broker, f"{check} --compatibility forward", 1).startswith("error: version 1 of shop.Money: ")
+    command(context, broker, "schema register bills-value bill.avsc --reference money.avsc --compatibility none", 1)
+    assert answer(broker, "schema", "list", "bills-value")["compatibility"] == "BACKWARD"
 
 
 def test_a_schema_stays_text_in_a_terminal_and_exact_in_a_pipe(context):
@@ -112,7 +114,7 @@ def test_apply_declares_schemas_and_changes_nothing_if_one_does_not_fit(context)
 
 def test_run_serves_it_on_every_node(context):
     write(context, {"cluster.yaml": "schemas: {orders-value: {file: order.avsc}}", "order.avsc": record("Order")})
-    script = 'for url in $(echo "$SCHEMA_REGISTRY_URL" | tr , " "); do curl -s "$url/subjects"; done; moldau playground status'
+    script = 'for url in $(echo "$SCHEMA_REGISTRY_URL" | tr , " "); do curl -s "$url/subjects"; done; MOLDAU_CONTEXT=none moldau topic list && moldau playground status'
     for options, expected in ((["--schema-registry"], "[]"), (["--nodes", "3", "--apply", "cluster.yaml"], '["orders-value"]' * 3)):
         done = run([MOLDAU, "run", *options, "--", "sh", "-c", script], cwd=context.folder, env=manual.environment(), check=True)
-        assert done.stdout.startswith(expected) and "http://127.0.0.1" in done.stdout.split("schema")[1], done
+        assert done.stdout.startswith(expected) and "http://127.0.0.1" in done.stdout.split("schema registry url")[1], done

@@ -6,6 +6,7 @@ from compat.mirror.mirroring import Mirror, node
 from confluent_kafka import Consumer
 from harness import rdkafka
 from harness.broker import MOLDAU
+from harness.cluster import Cluster
 from harness.commands import answer, moldau, moldau_json, reasons
 from harness.processes import run
 from harness.registry import KEY, Registry, record, registry_cluster, registry_node
@@ -36,9 +37,31 @@ def test_it_is_off_by_default_and_leaves_the_topic_alone(context):
 
 
 def test_a_wrong_listener_is_refused_with_the_choices(context):
-    for value in ("127.0.0.1:8081", "CONTROLLER://:8081", "PLAINTEXT://host"):
-        done = run([MOLDAU, "config", "check", context.new_broker({KEY: value}, kind="moldau").write_properties()])
+    broker = context.new_broker(kind="moldau")
+    for value in ("127.0.0.1:8081", "CONTROLLER://:8081", "PLAINTEXT://host", f"PLAINTEXT://{broker.bootstrap}"):
+        broker.properties[KEY] = value
+        done = run([MOLDAU, "config", "check", broker.write_properties()])
         assert done.returncode == 1 and KEY in done.stdout + done.stderr, done
+
+
+def test_a_starting_broker_closes_connections_so_that_clients_try_another(context):
+    cluster, registry = Cluster(context, ["moldau"] * 3, controller=None, formatted=False), Registry()
+    alone = cluster.brokers[1]  # without a quorum, it does not finish its start
+    alone.properties |= registry.key()
+    alone.launch()
+
+    def is_closed():
+        try:
+            raise AssertionError(registry.request("GET", "/subjects"))
+        except ConnectionError as error:
+            return not isinstance(error, ConnectionRefusedError)
+    wait_until(is_closed, 30, "a connection that is closed without a response")
+
+
+def test_health_reports_a_topic_that_cannot_be_created(context):
+    broker, _ = registry_node(context, {"offsets.topic.replication.factor": "3"})
+    refusal(broker, "schema", "list", "--timeout", "0.5")
+    assert "offsets.topic.replication.factor" in health_message(broker)
 
 
 def test_nothing_can_remove_its_records_until_it_is_turned_off(context):
@@ -125,6 +148,7 @@ def test_an_unclean_election_stops_changes(context):
         cluster.brokers[number].stop()
     stale = cluster.brokers[3].start()
     moldau(stale, "elect", "unclean", "_schemas")
+    cluster.brokers[1].start()  # it serves nothing below min.insync.replicas
     assert registries[3].register("a", "int") == 1
     assert "elected uncleanly" in health_message(stale)
     assert registries[3].try_register("c", "long")[0] == 500
