@@ -1,72 +1,19 @@
 """Debezium reads MariaDB on Kafka Connect, and moves from Apache Kafka as docs/deploy/mirror.md says. (--all)"""
 import json
-import os
-import urllib.request
 
 import pytest
 
-from clients import clients
+from clients.debezium import Database, Worker
 from compat.mirror.mirroring import Mirror, node
 from compat.transactions.transactional import PROPERTIES
 from harness import released
 from harness.broker import MOLDAU
-from harness.certificates import write_properties
 from harness.commands import moldau, receive
-from harness.processes import Process, free_port, run
 from harness.topics import knows
 from harness.waiting import wait_until
-from kafka import kafka
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(1200)]
-JSON = "org.apache.kafka.connect.json.JsonConverter"
 AUTO_CREATION = {"auto.create.topics.enable": "true"}
-
-
-class Database:
-    def __init__(self, folder):
-        self.port, files = free_port(), folder / "database"
-        run(["mariadb-install-db", "--no-defaults", "--user=root", f"--datadir={files}", "--skip-test-db", "--force"], within=300, check=True)
-        self.process = Process(["/usr/sbin/mariadbd", "--no-defaults", "--user=root", f"--datadir={files}", "--skip-grant-tables", "--socket=socket",
-                                "--bind-address=127.0.0.1", f"--port={self.port}", "--log-bin=log", "--binlog-format=ROW", "--server-id=1"],
-                               folder / "database.log", cwd=files)
-        self.process.wait_for_line("ready for connections", 120)
-
-    def execute(self, statements):
-        run(["mariadb", "--no-defaults", "--protocol=tcp", "--host=127.0.0.1", f"--port={self.port}", "--execute", statements], check=True)
-
-    def close(self):
-        self.process.kill9()
-
-
-class Worker:
-    """The connector's stored configuration takes the cluster's address from the worker's environment."""
-
-    def __init__(self, folder, broker):
-        self.port = free_port()
-        topics = {f"{kind}.storage.{key}": value for kind in ("offset", "config", "status")
-                  for key, value in (("topic", f"connect-{kind}"), ("replication.factor", "1"))}
-        write_properties(folder / "worker", {
-            "bootstrap.servers": broker.bootstrap, "group.id": "connect", "listeners": f"http://127.0.0.1:{self.port}", **topics,
-            "key.converter": JSON, "value.converter": JSON, "value.converter.schemas.enable": "false", "plugin.discovery": "service_load",
-            "exactly.once.source.support": "enabled", "scheduled.rebalance.max.delay.ms": "0", "config.providers": "env",
-            "config.providers.env.class": "org.apache.kafka.common.config.provider.EnvVarConfigProvider"})
-        self.process = Process(["java", *kafka.TOOL_JVM, "-cp", f"{clients.debezium_jars()}/*", "org.apache.kafka.connect.cli.ConnectDistributed",
-                                folder / "worker"], folder / "worker.log", env={**os.environ, "BOOTSTRAP": broker.bootstrap})
-        for line in ("REST resources initialized", "Finished starting connectors and tasks"):  # in either order
-            self.process.wait_for_line(line, 300)
-
-    def add_connector(self, database):
-        config = {"connector.class": "io.debezium.connector.mariadb.MariaDbConnector",
-                  "database.hostname": "127.0.0.1", "database.port": database.port,
-                  "database.user": "root", "database.password": "", "database.server.id": 2, "database.include.list": "shop", "topic.prefix": "db",
-                  "schema.history.internal.kafka.bootstrap.servers": "${env:BOOTSTRAP}", "schema.history.internal.kafka.topic": "history"}
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/connectors/shop/config", json.dumps(config).encode(),
-                                         {"Content-Type": "application/json"}, method="PUT")
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=120).close()
-
-    def close(self):
-        if self.process.alive:
-            self.process.terminate(120)
 
 
 def await_changes(broker, worker, expected):
