@@ -147,7 +147,7 @@ def fuzzing(flags: Sequence[str]) -> Part:
 
 
 def cases(name: str, markers: str, workers: int, *flags: str) -> Part:
-    return pytest(name, f"{markers} and not fuzz", workers, f"--ignore={CHECKS}", *flags)
+    return pytest(name, f"{markers} and not fuzz and not pipeline", workers, f"--ignore={CHECKS}", *flags)
 
 
 def checks_tests() -> Part:
@@ -218,7 +218,8 @@ def run_named(run: Run, name: str, slow: bool) -> None:
             run.part(ctest(binary, "release", f"^{binary}/", [] if slow else ["/Slow"]))
     elif run.part(build("release", "moldau")):
         if name in FOLDERS:
-            run.parts(pytest(name, "not alone", SLOW_WORKERS, FOLDERS[name], *flags), pytest(f"{name} alone", "alone", 0, FOLDERS[name], *flags))
+            run.parts(pytest(name, "not alone and not pipeline", SLOW_WORKERS, FOLDERS[name], *flags),
+                      pytest(f"{name} alone", "alone", 0, FOLDERS[name], *flags))
         else:
             run.part(pytest("chosen cases", "not fuzz", 0, "-k", name))
 

@@ -88,6 +88,14 @@ def debezium_jars() -> pathlib.Path:
     return _jars(kafka.VERSION, "debezium", "debezium-pom.xml")
 
 
+def flink_jars() -> pathlib.Path:
+    return _jars("2.2.1", "flink", "flink-pom.xml")
+
+
+def spring_jars() -> pathlib.Path:
+    return _jars("4.2.0", "spring-boot", "spring-pom.xml")
+
+
 def avro_verdicts() -> list[str]:
     return ["java", "-cp", f"{_jars('1.12.2', 'avro', 'avro-pom.xml')}/*", str(HERE / "java" / "AvroVerdicts.java")]
 
