@@ -26,6 +26,7 @@ CHECKS = {
     "seeds": "./dev sim MINUTES=30",
     "soak": './dev soak 60 "$(date +%s)"',
     "upgrade": "./dev build && ./dev pytest --all tests/compat/storage/test_rolling_upgrade.py",
+    "pipelines": "./dev build && ./dev pytest --all tests/compat/pipelines",
     "packages": "./dev package && ./dev pytest --all tests/compat/packaging",
     "fresh-debian": "python3 tests/system/fresh_debian.py",
 }

@@ -1,10 +1,11 @@
 """./dev release-check counts only what has run to its end on the current commit."""
 import subprocess
+import sys
 
 import pytest
 import run_tests
 from passed_parts import PassedParts, clean_commit
-from release_check import ReleaseCheck
+from release_check import CHECKS, ReleaseCheck
 
 COMMIT = "git -c user.name=test -c user.email=test@example.org commit -q --allow-empty -m test"
 
@@ -68,3 +69,14 @@ def test_a_part_is_not_kept_if_the_work_tree_has_changed(root, monkeypatch):
     run_part(root, monkeypatch, "touch new")
     (root / "new").unlink()
     assert run_part(root, monkeypatch, "true") == (True, ["passed"])
+
+
+def test_only_their_own_check_runs_the_pipelines():
+    def collected(command):
+        listed = subprocess.run([*command, "--list", "-qq"], cwd=run_tests.ROOT, capture_output=True, text=True)
+        assert listed.returncode in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED), listed.stdout
+        return listed.returncode == pytest.ExitCode.OK
+    arguments = CHECKS["pipelines"].partition("./dev pytest ")[2].split()
+    assert collected([sys.executable, "-m", "pytest", *arguments])
+    any_case = run_tests.cases("any case", "(full or not full)", 0, *arguments)
+    assert not collected([word for word in any_case.command if "{report}" not in word])
