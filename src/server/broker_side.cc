@@ -422,6 +422,7 @@ void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic,
 }
 
 void BrokerSide::on_state(BrokerState state) {
+  if (state == BrokerState::kRecovery) events_.on_caught_up();
   if (state == BrokerState::kRunning) assignment_->verdicts().on_unfenced(lifecycle_->epoch());
   // The response to the heartbeat may come before the image in which this broker is unfenced.
   if (state == BrokerState::kRunning)

@@ -58,6 +58,7 @@ class BrokerSide final : public ImageSubscriber {
     ports::PeersPort& peers;
   };
   struct Events {
+    std::function<void()> on_caught_up;  // with the metadata log; it is still fenced
     std::function<void()> on_running;
     std::function<void()> on_may_stop;  // after begin_shutdown(): nobody needs this broker any more
     std::function<void(const Error&)> on_failed;

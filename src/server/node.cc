@@ -336,9 +336,11 @@ void Node::Core::watch_disks() {
 
 void Node::Core::build_broker() {
   BrokerSide::Events events;
+  // Scripts wait for the log line that says RUNNING, which comes before on_running.
+  events.on_caught_up = [this] { registry_->open(); };
   events.on_running = [this] {
     clients_.open_brokers();
-    registry_->open();
+    registry_->start();
     running();
   };
   events.on_may_stop = [this] { shut_down(); };

@@ -62,8 +62,11 @@ void RegistrySide::apply(const ImageChange& change) {
 }
 
 void RegistrySide::open() {
-  registry_->start();
   if (listener_) listener_->open();
+}
+
+void RegistrySide::start() {
+  registry_->start();
 }
 
 void RegistrySide::close() {

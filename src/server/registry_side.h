@@ -47,7 +47,8 @@ class RegistrySide {
   ~RegistrySide();
 
   void apply(const ImageChange& change);  // after the change was applied to the partitions
-  void open();                            // the broker is running
+  void open();                            // the broker's image is current, so requests can be routed
+  void start();                           // the broker is running
   void close();                           // before the partitions are closed
 
   ports::RegistryPort& port();

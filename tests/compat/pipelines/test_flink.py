@@ -93,6 +93,8 @@ def test_flink_with_avro_survives_kills(context, naming):
     where = require("confluent_kafka.serialization").SerializationContext("totals", "value")
     assert_same_by_key([(int(record.key), decode(record.value, where)) for record in records], totals(count))
 
+    assert "RUNNING to FAILED" not in flink.log.read_text(), "a task has failed, and only its restart has hidden that"
+
     # Each schema has one id and one version, although several tasks have registered it, some of them more than once.
     ids = {int.from_bytes(record.value[1:5]) for record in records}
     assert len(ids) == (count - 1) // RECORDS_PER_SCHEMA + 1
