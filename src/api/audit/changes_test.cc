@@ -39,6 +39,7 @@ TEST(AuditedChanges, EveryRouteIsAuditedOrIsTheWorkOfApplicationsAndNodes) {
                                            "GetTelemetrySubscriptions",
                                            "PushTelemetry",
                                            "ShareAcknowledge",
+                                           "CallRegistry",  // the registry audits its changes itself
                                            "StreamsGroupTopologyDescriptionUpdate"};
   for (const auto kind : {protocol::ListenerKind::kBroker, protocol::ListenerKind::kController})
     for (const Route& route : routes(kind)) {
