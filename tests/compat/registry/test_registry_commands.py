@@ -114,7 +114,8 @@ def test_apply_declares_schemas_and_changes_nothing_if_one_does_not_fit(context)
 
 def test_run_serves_it_on_every_node(context):
     write(context, {"cluster.yaml": "schemas: {orders-value: {file: order.avsc}}", "order.avsc": record("Order")})
-    script = 'for url in $(echo "$SCHEMA_REGISTRY_URL" | tr , " "); do curl -s "$url/subjects"; done; MOLDAU_CONTEXT=none moldau topic list && moldau playground status'
+    script = ('for url in $(echo "$SCHEMA_REGISTRY_URL" | tr , " "); do curl -s "$url/subjects"; done; '
+              "MOLDAU_CONTEXT=none moldau topic list && moldau playground status")
     for options, expected in ((["--schema-registry"], "[]"), (["--nodes", "3", "--apply", "cluster.yaml"], '["orders-value"]' * 3)):
         done = run([MOLDAU, "run", *options, "--", "sh", "-c", script], cwd=context.folder, env=manual.environment(), check=True)
         assert done.stdout.startswith(expected) and "http://127.0.0.1" in done.stdout.split("schema registry url")[1], done
