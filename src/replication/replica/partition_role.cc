@@ -112,8 +112,12 @@ bool PartitionRole::is_deserted() {
 
 bool PartitionRole::may_be_replaced() {
   if (is_cut_off_) return true;
-  const std::optional<Instant> since = host_.lease.needs_fetch_after(host_.lane.clock().now(), max_silence());
-  return since && is_deserted_since(*since);
+  const Instant now = host_.lane.clock().now();
+  const std::optional<Instant> since = host_.lease.needs_fetch_after(now, max_silence());
+  if (!since) return false;
+  // Just after a pause, a follower that this leader knows as offline may have returned and replaced it.
+  if (*since > now && leader_ && leader_->has_followers()) return true;
+  return is_deserted_since(*since);
 }
 
 ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {

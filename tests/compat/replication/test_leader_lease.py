@@ -2,7 +2,7 @@
 import contextlib
 import signal
 
-from compat.copies.nodes import new_cluster
+from compat.copies.nodes import TWO_IN_SYNC, new_cluster
 from harness import bodies, bodies_groups as groups
 from harness.batches import batch
 from harness.client import Connection
@@ -62,6 +62,25 @@ def test_a_broker_that_was_replaced_in_a_pause_returns_nothing_from_its_former_s
         errors = [offsets.receive()["groups"][0]["error_code"], member.receive()["error_code"], fetch_error(records.receive())]
         latest = end.receive()["topics"][0]["partitions"][0]
     assert set(errors) <= set(RETRIABLE), errors
+    assert latest["error_code"] in {*RETRIABLE, OFFSET_NOT_AVAILABLE}, latest
+
+
+def test_a_follower_that_was_offline_before_a_pause_may_have_become_the_leader(context):
+    cluster = new_cluster(context, 2).start()
+    former, successor = cluster.brokers[1], cluster.brokers[2]
+    create(cluster, "t", [1, 2], configs=TWO_IN_SYNC)
+    successor.stop()
+    wait_until(lambda: len(former.call("Metadata", 12, {"topics": []})["brokers"]) == 1, 30, "a fenced follower")
+    with contextlib.ExitStack() as stack:
+        connection = stack.enter_context(Connection(former.port))
+        connection.call("ApiVersions", 0, {})
+        stack.enter_context(stalled(former))
+        successor.start()
+        cluster.wait_for("t", lambda partition: partition["leader_id"] == 2, "a new leader", among=[2])
+        connection.send("ListOffsets", 7, bodies.list_offsets("t", -1))
+        stack.enter_context(stalled(cluster.controller))
+        former.process.signal(signal.SIGCONT)
+        latest = connection.receive()["topics"][0]["partitions"][0]
     assert latest["error_code"] in {*RETRIABLE, OFFSET_NOT_AVAILABLE}, latest
 
 
