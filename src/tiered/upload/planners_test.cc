@@ -1,4 +1,5 @@
 #include <gtest/gtest.h>
+#include <isa-l/crc.h>
 
 #include "base/crc32c.h"
 #include "tiered/upload/retention_planner.h"
@@ -160,6 +161,12 @@ TEST(StreamCheck, FindsAFlippedBitInPiecesOfAnySize) {
     EXPECT_FALSE(passes(13)) << i;
     bytes[i] ^= 1;
   }
+  bytes[kSize + kMagicOffset] = 0;
+  EXPECT_FALSE(passes(13));
+  uint8_t* message = bytes.data() + kSize;
+  store_be<uint32_t>(message + kBatchOverhead,
+                     crc32_gzip_refl(0, message + kMagicOffset, kSize - kMagicOffset));
+  EXPECT_TRUE(passes(13)) << "a message of format 0";
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 #include "tiered/upload/stream_check.h"
 
+#include <isa-l/crc.h>
+
 #include <algorithm>
 
 #include "base/crc32c.h"
+#include "record/legacy_message.h"
 
 namespace moldau::tiered {
 
@@ -19,11 +22,16 @@ Status StreamCheck::add(Bytes piece) {
       if (head_bytes_ == kCrcCoverageStart) TRY(begin_batch());
       continue;
     }
-    crc_ = crc32c_extend(crc_, part);
+    extend_crc(part);
     body_left_ -= part.size();
     if (body_left_ == 0) TRY(end_batch());
   }
   return {};
+}
+
+void StreamCheck::extend_crc(Bytes part) {
+  crc_ = BatchHeader(head_.data()).magic() == kMagic2 ? crc32c_extend(crc_, part)
+                                                      : crc32_gzip_refl(crc_, part.data(), part.size());
 }
 
 // The checksum omits the base offset and the leader epoch.
@@ -35,6 +43,8 @@ Status StreamCheck::end_batch() {
     const LeaderEpoch epoch = header.leader_epoch();
     if (epoch != kNoLeaderEpoch && epochs_.epoch_for_offset(header.last_offset()).value_or(epoch) != epoch)
       ++other_epochs_;
+  } else if (LegacyHeader(head_.data()).crc() != crc_) {
+    return damaged();  // also a batch whose magic byte has flipped from 2 to 0
   }
   batch_position_ += static_cast<int64_t>(header.size());
   head_bytes_ = 0;
@@ -55,6 +65,7 @@ Status StreamCheck::begin_batch() {
   min_offset_ = header.base_offset() + int64_t{1};
   body_left_ = static_cast<size_t>(bytes - kHead);
   crc_ = 0;
+  if (header.magic() != kMagic2) extend_crc(Bytes(head_).first(kCrcCoverageStart).subspan(kMagicOffset));
   return {};
 }
 

@@ -1,5 +1,5 @@
 // StreamCheck: verifies a segment's bytes on their way to the store, because a second read of a file may differ from the one that
-// was checked. Messages of formats 0 and 1 are only framed.
+// was checked.
 #pragma once
 #include <array>
 
@@ -19,6 +19,7 @@ class StreamCheck {
 
  private:
   Status begin_batch();
+  void extend_crc(Bytes part);
   Status end_batch();
   Status damaged() const;
 
