@@ -4,6 +4,7 @@
 
 #include "config/resolution.h"
 #include "config/value.h"
+#include "controller/configs/topic_configs.h"
 #include "metadata/schemas_topic.h"
 #include "mirror/topic_mark.h"
 #include "protocol/metadata/config_record.h"
