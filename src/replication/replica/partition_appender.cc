@@ -282,11 +282,6 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
                         owner_.name() + " has no state for this producer, and an earlier batch may be "
                                         "missing; retry from the oldest unacknowledged batch"})};
   }
-  if (is_seal_due(owner_)) {
-    auto sealed = append_due_seal(owner_, role_, open_files);
-    if (!sealed) return Written{.outcome = failed_append(std::move(sealed).error())};
-    if (sealed->needs_open) return std::nullopt;
-  }
   ValidBatch& valid = *verdict;
   MutableBytes batches = call.batches;
   // Only a recompressed batch is elsewhere; all others are written from where they are.
@@ -295,13 +290,18 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
   else
     batches = batches.first(valid.size);
   stamp_timestamps(batches, valid.timestamp_type, valid.max_timestamp);
-  auto appended = log().append_as_leader(batches, {.origin = call.origin,
-                                                   .leader_epoch = role_.leader()->epoch(),
-                                                   .now_ms = host_.stamp_ms(),
-                                                   .guard = call.guard,
-                                                   .transaction_version = call.transaction_version,
-                                                   .open_files = open_files});
-  owner_.note_append(appended);
+  const AppendOptions how{.origin = call.origin,
+                          .leader_epoch = role_.leader()->epoch(),
+                          .now_ms = host_.stamp_ms(),
+                          .guard = call.guard,
+                          .transaction_version = call.transaction_version,
+                          .open_files = open_files};
+  Result<AppendResult> appended =
+      is_seal_due(owner_) ? append_due_seal(owner_, role_, batches, how) : AppendResult{};
+  if (appended && !appended->needs_open) {
+    appended = log().append_as_leader(batches, how);
+    owner_.note_append(appended);
+  }
   if (!appended && appended.error().code == ErrorCode::kOutOfOrderSequenceNumber) {
     // On that code librdkafka bumps its epoch, and then duplicates the unacknowledged batches of all its partitions.
     if (const auto batch = SequencedBatch::of(batches); batch && retriable_refusals_.follows_refused(*batch))

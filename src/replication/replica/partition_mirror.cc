@@ -37,12 +37,33 @@ Result<AppendResult> write_as_given(PartitionLog& owner, PartitionRole& role, By
   return appended;
 }
 
+// The seal changes the producers' state, so the batch is tried on a copy of that state.
+Status check_behind_seal(PartitionLog& owner, const BatchHeader& seal, MutableBytes batch,
+                         const AppendOptions& how) {
+  const LogOptions& options = owner.log().options();
+  if (std::ssize(batch) > options.segment_bytes)
+    return fail(ErrorCode::kRecordListTooLarge,
+                fmt::format("{}: {} bytes don't fit a segment of segment.bytes={}", owner.name(),
+                            batch.size(), options.segment_bytes));
+  ProducerState state = owner.log().producers();
+  ProducerAppend sealing(state, {.origin = AppendOrigin::kReplication});
+  TRY(sealing.add(seal));
+  sealing.commit(how.now_ms);
+  stamp_batch(batch.data(), seal.next_offset(), how.leader_epoch);
+  ProducerAppend writing(
+      state, {how.origin, how.guard, how.transaction_version, options.transaction_partition_verification});
+  TRY(writing.add(BatchHeader(batch.data())));
+  return {};
+}
+
 }  // namespace
 
-Result<AppendResult> append_due_seal(PartitionLog& owner, PartitionRole& role, OpenFiles open_files) {
+Result<AppendResult> append_due_seal(PartitionLog& owner, PartitionRole& role, MutableBytes batch,
+                                     const AppendOptions& how) {
   const std::string seal = build_mirror_seal(owner.identity().id.topic_id,
                                              {owner.log().log_end(), role.epoch()}, owner.host().stamp_ms());
-  return write_as_given(owner, role, as_bytes(seal), open_files);
+  TRY(check_behind_seal(owner, BatchHeader(as_bytes(seal).data()), batch, how));
+  return write_as_given(owner, role, as_bytes(seal), how.open_files);
 }
 
 mirror::LocalLog PartitionMirror::local() const {

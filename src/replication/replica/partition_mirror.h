@@ -9,8 +9,10 @@ namespace mirror {
 struct Seal;
 }
 
-// For the first local write after a stop, if is_seal_due().
-Result<AppendResult> append_due_seal(PartitionLog& owner, PartitionRole& role, OpenFiles open_files);
+// For the first local write after a stop, if is_seal_due(). If the log would refuse that write's `batch`, it returns the refusal
+// and appends nothing, because a program that reads up to the last offset would wait at a seal without a record behind it.
+Result<AppendResult> append_due_seal(PartitionLog& owner, PartitionRole& role, MutableBytes batch,
+                                     const AppendOptions& how);
 
 class PartitionMirror {
  public:

@@ -22,7 +22,7 @@ from harness.raw_producer import RawProducer
 from harness.topics import alter_configs, create_on, delete_on, reassigned
 from harness.waiting import wait_until
 
-OFFSET_OUT_OF_RANGE, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 1, 44, 78
+OFFSET_OUT_OF_RANGE, RECORD_LIST_TOO_LARGE, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 1, 18, 44, 78
 FIRST_OF_PRODUCER = {"producer_id": 900, "producer_epoch": 0, "base_sequence": 0}
 
 
@@ -408,6 +408,16 @@ def test_stop_rewinds_offsets_that_an_unclean_election_has_left_beyond_the_end(c
     stale.start()
     assert mirror.run("stop", "--yes")[0]["stop_offset"] == 1
     assert {("t", 0): (1, -1, "")} in [committed(broker, "g") for broker in cluster.brokers.values() if broker.alive]
+
+
+def test_a_refused_first_write_leaves_no_seal_at_the_end(context):
+    source = source_with(context, b"theirs", configs={"segment.bytes": "1048576", "max.message.bytes": "2000000"})
+    mirror = Mirror(context, source).create()
+    mirror.partition("t", high_watermark=1)
+    mirror.run("stop", "--yes")
+    assert produced(mirror.target, "t", batch([bytes(1_500_000)], now_ms()))["error_code"] == RECORD_LIST_TOO_LARGE
+    assert fetched(mirror.target, "t")["high_watermark"] == 1
+    assert produced(mirror.target, "t", batch([b"ours"], now_ms()))["base_offset"] == 2
 
 
 def test_a_leader_that_lacks_the_seal_writes_one(context):
