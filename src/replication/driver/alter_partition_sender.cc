@@ -1,5 +1,7 @@
 #include "replication/driver/alter_partition_sender.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "base/assert.h"
@@ -71,6 +73,12 @@ void AlterPartitionSender::on_reply(const Reply& reply) {
                          PartitionEpoch(partition.partition_epoch),
                          {}};
         for (int32_t id : partition.isr) answer.isr.emplace_back(id);
+        if (answer.error == ErrorCode::kInvalidUpdateVersion)
+          p_.logger.limited(
+              io::Level::kInfo, "replication",
+              fmt::format("the controller has refused a new ISR for partition {} of topic {} with "
+                          "INVALID_UPDATE_VERSION; the ISR stays until newer metadata arrives",
+                          partition.partition_index, topic.topic_id.text()));
         repeats |=
             answer.error == ErrorCode::kNotController || answer.error == ErrorCode::kUnknownServerError;
         deliver(asked.key(), asked.mapped(), std::move(answer));
