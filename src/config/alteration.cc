@@ -7,6 +7,9 @@
 #include <unordered_set>
 #include <vector>
 
+#include "config/auto_heal.h"
+#include "config/cluster_keys.h"
+
 namespace moldau::config {
 namespace {
 
@@ -65,6 +68,8 @@ Result<std::optional<std::string>> altered(const Key* key, std::string_view name
     append_missing(parts, appended_parts(value));
   else
     subtract(parts, parts_of(value));
+  // Commands add a broker to these lists and remove it again. An empty list would stay in every export.
+  if (parts.empty() && (name == kDemotedBrokers || name == kAutoHealExcludedBrokers)) return std::nullopt;
   return fmt::format("{}", fmt::join(parts, ","));
 }
 

@@ -38,7 +38,7 @@ def test_a_new_broker_inherits_nothing_from_a_decommissioned_one_with_its_id(con
     format_storage(second)
     second.start()
     settings = {entry["key"]: entry["value"] for name in ("2", "default") for entry in moldau_json(second, f"config describe broker {name}")}
-    assert not settings.get("leader.demoted.brokers") and not settings.get("auto.heal.excluded.brokers")
+    assert "leader.demoted.brokers" not in settings and "auto.heal.excluded.brokers" not in settings
     assert settings.get("log.retention.ms") != "12345" and "leader.replication.throttled.rate" not in settings
 
 
