@@ -422,6 +422,7 @@ TEST_F(Commands, TheClusterAndItsConfiguration) {
 TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
   done("topic create t --partitions 2");
   EXPECT_EQ(done("reassign plan --to 1").out, "nothing has to move\n");
+  refused("reassign start --to 1", 0, "nothing has to move");
   EXPECT_EQ(done("reassign plan t --to 1 --format json").out, R"({"version":1,"partitions":[]})"
                                                               "\n");
   refused("reassign plan t", 2, "no moves were given");
@@ -456,6 +457,8 @@ TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
       "its replicas are 1, and nothing runs\n");
   refused("reassign cancel", 2, "nothing to cancel");
   EXPECT_EQ(done("reassign cancel --all --format json").out, "[]\n");
+  refused("reassign cancel t", 0, "no reassignment of topic t is in progress");
+  refused("reassign cancel mistyped", 1, "mistyped");
   refused("reassign cancel --file plan", 1, "t-0: NO_REASSIGNMENT_IN_PROGRESS");
 }
 

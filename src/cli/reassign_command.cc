@@ -262,14 +262,20 @@ class ReassignmentStart {
       session_.conclude(fmt::format(
           "Started to reassign {}; `moldau reassign wait` returns when that is done.", partitions()));
     else if (planned_.moves.empty())
-      session_.conclude(
-          running.empty()
-              ? "Nothing has to move."
-              : "No further moves are needed; `moldau reassign wait` waits for those that still run.");
+      say_that_nothing_moves(!running.empty());
     return {};
   }
 
  private:
+  void say_that_nothing_moves(bool are_moves_running) {
+    if (!session_.is_read_by_person())
+      session_.warn(are_moves_running ? "no further moves are needed" : "nothing has to move");
+    session_.conclude(
+        are_moves_running
+            ? "No further moves are needed; `moldau reassign wait` waits for those that still run."
+            : "Nothing has to move.");
+  }
+
   std::string partitions() const { return count_phrase(std::ssize(targets_), "partition"); }
 
   // Unless the user asks for a factor, the controller refuses a move that was planned before another one changed it.
@@ -412,6 +418,12 @@ Status send_cancellations(Session& session, std::span<const ReassignmentWish> wi
   return {};
 }
 
+// With a mistyped name, the reassignment that the user means goes on, so the command must not succeed.
+void report_nothing_to_cancel(Session& session, const std::string& name) {
+  if (const auto topic = existing_topic(session.cluster, name); !topic) return session.failed(topic.error());
+  session.warn(fmt::format("no reassignment of topic {} is in progress", name));
+}
+
 Status cancel(Session& session, const CancelOptions& options) {
   if (options.topics.empty() && options.file.empty() && !options.all)
     return fail(ErrorCode::kInvalidRequest,
@@ -444,7 +456,7 @@ Status cancel(Session& session, const CancelOptions& options) {
     for (const std::string& topic : options.topics)
       if (std::ranges::find(running, topic, &Reassignment::topic) == running.end() &&
           std::ranges::none_of(only_log_dirs, [&](const auto& p) { return p.first == topic; }))
-        session.warn(fmt::format("no reassignment of topic {} is in progress", topic));
+        report_nothing_to_cancel(session, topic);
   }
   return send_cancellations(session, wishes, !options.file.empty(), only_log_dirs);
 }
