@@ -182,6 +182,9 @@ void add_disable(CommandLine& line) {
   CLI::App& app = line.add("disable", "set features to level 0", [wish](Session& session) -> Status {
     std::vector<Change> changes;
     for (const std::string& name : wish->features) changes.push_back({name, 0});
+    if (std::ranges::find(wish->features, kRegistryFeature) != wish->features.end())
+      session.warn(fmt::format("a broker that still has moldau.schema.registry.listener raises {} again",
+                               kRegistryFeature));
     return update(session, changes,
                   wish->unsafe ? UpgradeType::kUnsafeDowngrade : UpgradeType::kSafeDowngrade, wish->dry_run);
   });

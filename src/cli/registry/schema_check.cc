@@ -127,7 +127,7 @@ void add_schema_check(CommandLine& line) {
   add_level_option(
       app, check->level,
       "backward: the new schema reads old records; forward: old schemas read new records; full: both; "
-      "default: the subject's level, or backward");
+      "each also with _transitive, for all versions in a subject; default: the subject's level, or backward");
   add_schema_file_options(app, check->file);
   add_registry_option(app, check->registry_url);
 }

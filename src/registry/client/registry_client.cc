@@ -222,7 +222,10 @@ Result<int32_t> RegistryClient::id_of_guid(Call& call, const SchemaAddress& guid
 
 Result<RegistryClient::Call> RegistryClient::begin_call(const SchemaAddress& address) {
   if (!is_configured())
-    return invalid_request(fmt::format("{} needs a schema registry, and none is configured", address.name));
+    return invalid_request(
+        fmt::format("{} needs a schema registry, and none is configured. For the built-in one, set "
+                    "moldau.schema.registry.listener on the brokers",
+                    address.name));
   Call call{.deadline = now_() + kCallTimeout};
   {
     const std::lock_guard lock(mutex_);

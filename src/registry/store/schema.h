@@ -29,7 +29,6 @@ struct Schema {
   std::string rule_set;  // likewise
   Fingerprint fingerprint{};
 
-  bool is_annotated() const { return !metadata.empty() || !rule_set.empty(); }
   bool is_same_as(const Schema& other) const {
     return fingerprint == other.fingerprint && metadata == other.metadata && rule_set == other.rule_set;
   }

@@ -64,6 +64,13 @@ def test_health_reports_a_topic_that_cannot_be_created(context):
     assert "offsets.topic.replication.factor" in health_message(broker)
 
 
+def test_an_export_of_the_cluster_leaves_it_out(context):
+    broker, registry = registry_node(context)
+    registry.register("a", "int")
+    exported = moldau(broker, "export")
+    assert "_schemas" not in exported.stdout and "moldau schema export" in exported.stderr
+
+
 def test_nothing_can_remove_its_records_until_it_is_turned_off(context):
     broker, registry = registry_node(context)
     assert registry.register("a", "int") == 1
@@ -77,7 +84,7 @@ def test_nothing_can_remove_its_records_until_it_is_turned_off(context):
     del broker.properties[KEY]
     broker.start()
     assert answer(broker, "schema", "show", "a")["id"] == 1  # it stays on without a listener
-    moldau(broker, "features", "disable", "--feature", "moldau.registry.version")
+    assert "moldau.schema.registry.listener" in moldau(broker, "features", "disable", "--feature", "moldau.registry.version").stderr
     moldau(broker, "topic", "delete", "_schemas")
 
 
