@@ -1,6 +1,7 @@
 """The Helm chart: its values, its upgrades on a real API server, and its pods' commands on unpacked images."""
 import concurrent.futures
 import contextlib
+import hashlib
 import ssl
 
 import pytest
@@ -75,6 +76,17 @@ def test_selectors_match_the_intended_pods(tmp_path):
     assert selected("Service", "moldau") == selected("Service", "moldau-outside-bootstrap") == ["moldau"]
     for name in both:
         assert selected("StatefulSet", name) == selected("PodDisruptionBudget", name) == [name]
+
+
+def test_checksums_change_with_a_password_but_do_not_reveal_it(tmp_path):
+    def checksums(password):
+        objects = rendered_objects(tmp_path, {"config": {"ssl.key.password": password},
+                                              "extraEnv": [{"name": "KAFKA_SSL_KEYSTORE_PASSWORD", "value": password}]})
+        return objects["StatefulSet", "moldau"]["spec"]["template"]["metadata"]["annotations"]
+    first, other = checksums("one"), checksums("two")
+    assert first == checksums("one")
+    assert first["checksum/config"] != other["checksum/config"] and first["checksum/env"] != other["checksum/env"]
+    assert first["checksum/env"] != hashlib.sha256(b'{"KAFKA_SSL_KEYSTORE_PASSWORD":"one"}').hexdigest()
 
 
 def test_external_listeners_inherit_client_authentication(tmp_path):

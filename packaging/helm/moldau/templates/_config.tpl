@@ -34,6 +34,13 @@
 {{- toJson $secrets }}
 {{- end }}
 
+{{/* Takes a list of a text and the context. The text may have passwords, and everyone who can list pods sees its checksum.
+     derivePassword is scrypt with the release as its salt, so each guess is slow. Unlike bcrypt, it gives the same result each time. */}}
+{{- define "moldau.checksum" -}}
+{{- $release := (last .).Release }}
+{{- derivePassword 1 "maximum" (first .) (print $release.Namespace "/" $release.Name) "checksum" | sha256sum }}
+{{- end }}
+
 {{/* extraEnv as YAML, with references in place of its secrets. */}}
 {{- define "moldau.extraEnv" -}}
 {{- $secrets := include "moldau.secretEnv" . | fromJson }}

@@ -27,9 +27,9 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        checksum/config: {{ include "moldau.properties" . | sha256sum | quote }}
+        checksum/config: {{ include "moldau.checksum" (list (include "moldau.properties" .) $) | quote }}
         {{- with include "moldau.secretEnv" . | fromJson }}
-        checksum/env: {{ toJson . | sha256sum | quote }}
+        checksum/env: {{ include "moldau.checksum" (list (toJson .) $) | quote }}
         {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
