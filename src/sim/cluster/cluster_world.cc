@@ -204,6 +204,7 @@ void ClusterWorld::crash(Node& node, Crash how) {
       how == Crash::kPowerLoss ? plan_.peril != DiskPeril::kFlushed : plan_.peril == DiskPeril::kOneLossy;
   if (loses && node.is_broker) invariants_.lost_power(node.id);
   if (how == Crash::kPowerLoss) node.must_lose_power = false;
+  node.has_crashed = true;
   world_.crash(*node.machine, how);
 }
 

@@ -27,6 +27,7 @@ class ClusterWorld {
     Instant down_until{};          // start() does nothing before
     Instant ill_until{};           // never well before
     bool ill = false;              // until well() is told
+    bool has_crashed = false;
     bool has_lost_disk = false;
     Instant stands_still_until{};  // some of its lanes may: it is paused, or its disk stalls
     int64_t served_on_mount = -1;  // SimFileSystem::mounts() when its last process served; -1: it never did

@@ -161,7 +161,9 @@ class RegistryWorkload final : public Workload {
 
   void excuse_suspension(const json::Value& refusal) {
     const ClusterPlan& plan = cluster_.plan();
-    if (plan.recovery || plan.damage || plan.loses_disks())
+    const auto crashed_brokers = std::ranges::count_if(
+        cluster_.nodes(), [](const ClusterWorld::Node& node) { return node.is_broker && node.has_crashed; });
+    if (plan.recovery || ((plan.damage || plan.loses_disks()) && crashed_brokers >= 2))
       return allow(world_.rare, Allowance::kSuspendedRegistry);
     world_.report.violate("registry: liveness", json::serialize(refusal));
   }
