@@ -18,16 +18,30 @@ from progress import showing, status_in
 from user_cache import CACHE
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+
+
+def stage(name: str) -> str:
+    return f'./dev test --stage {name} --resume "$PASSED_PARTS"'
+
+
+# With empty caches, the long builds would take the checks that follow them beyond an hour. So they are checks of their own.
 CHECKS = {
     "check": "./dev check",
-    "all": './dev test --all --resume "$PASSED_PARTS"',
-    "sanitize": './dev test --sanitize --resume "$PASSED_PARTS"',
-    "planted": "./dev planted && ./dev planted --processes",
-    "seeds": "./dev sim MINUTES=30",
-    "soak": './dev soak 60 "$(date +%s)"',
-    "upgrade": "./dev build && ./dev pytest --all tests/compat/storage/test_rolling_upgrade.py",
+    "tests": "./dev test && ./dev test --long",
+    "clients": "python3 tests/clients/install.py",
+    "slow-cases": stage("slow-cases"),
+    "slow-units": stage("slow-units"),
+    "upgrade": stage("upgrade"),
     "pipelines": "./dev build && ./dev pytest --all tests/compat/pipelines",
-    "packages": "./dev package && ./dev pytest --all tests/compat/packaging",
+    "package-build": "./dev package",
+    "packages": stage("packages"),
+    "sanitizer-build": "./dev build asan && ./dev build tsan moldau",
+    "sanitized-units": stage("sanitized-units"),
+    "sanitized-cases": stage("sanitized-cases"),
+    "planted": "./dev planted",
+    "planted-nodes": "./dev planted --processes",
+    "seeds": "./dev sim MINUTES=30",
+    "soak": './dev soak 55 "$(date +%s)"',
     "fresh-debian": "python3 tests/system/fresh_debian.py",
 }
 
@@ -37,6 +51,7 @@ class Outcome:
     result: str = "not run"
     minutes: float = 0
     last_line: str = ""
+    earlier_commit: str = ""  # on which it has passed, if the result was taken over
 
 
 class ReleaseCheck:
@@ -55,6 +70,13 @@ class ReleaseCheck:
 
     def _store(self, name: str, outcome: Outcome) -> None:
         (self.folder / f"{name}.json").write_text(json.dumps(dataclasses.asdict(outcome)))
+
+    def take_over(self, earlier: "ReleaseCheck", affected: Sequence[str]) -> None:
+        """After a small fix, the checks that it cannot affect keep the results that they have passed with."""
+        for name in self.checks:
+            outcome = earlier.outcome(name)
+            if name not in affected and outcome.result == "passed" and self.outcome(name) == Outcome():
+                self._store(name, dataclasses.replace(outcome, earlier_commit=outcome.earlier_commit or earlier.commit[:12]))
 
     def run(self, names: Sequence[str]) -> None:
         """Without names, it runs the checks that have not passed."""
@@ -85,11 +107,12 @@ class ReleaseCheck:
     def report(self) -> bool:
         """Prints the table, and returns whether all checks have passed."""
         outcomes = {name: self.outcome(name) for name in self.checks}
-        print(f"\n{'check':14}{'result':9}minutes  last line")
+        print(f"\n{'check':17}{'result':9}{'on commit':14}minutes  last line")
         for name, outcome in outcomes.items():
-            print(f"{name:14}{outcome.result:9}{outcome.minutes:7.0f}  {outcome.last_line}".rstrip())
+            commit = "" if outcome == Outcome() else outcome.earlier_commit or self.commit[:12]
+            print(f"{name:17}{outcome.result:9}{commit:14}{outcome.minutes:7.0f}  {outcome.last_line}".rstrip())
         passed = sum(outcome.result == "passed" for outcome in outcomes.values())
-        print(f"{passed} of {len(outcomes)} checks have passed on commit {self.commit[:12]}")
+        print(f"{passed} of {len(outcomes)} checks have passed for commit {self.commit[:12]}")
         return passed == len(outcomes)
 
 
@@ -97,6 +120,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev release-check", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help=f"run only these, even if they have passed: {', '.join(CHECKS)}")
     parser.add_argument("--status", action="store_true", help="only print the table")
+    parser.add_argument("--since", metavar="COMMIT", help="the checks that are not named keep the results that have passed for that commit")
     options = parser.parse_args()
     if unknown := [name for name in options.names if name not in CHECKS]:
         parser.error(f"no check is named {unknown[0]}; there are {', '.join(CHECKS)}")
@@ -106,6 +130,12 @@ def main() -> int:
     if commit is None:
         parser.error("commit your changes first, because the results belong to a commit")
     release = ReleaseCheck(ROOT, commit, CHECKS, CACHE / "release-check")
+    if options.since:
+        found = subprocess.run(["git", "rev-parse", "--verify", "--quiet", "--end-of-options", f"{options.since}^{{commit}}"], cwd=ROOT,
+                               capture_output=True, text=True, check=False)
+        if found.returncode != 0:
+            parser.error(f"{options.since} is not a commit")
+        release.take_over(ReleaseCheck(ROOT, found.stdout.strip(), CHECKS, release.folder.parent), options.names)
     if not options.status:
         with contextlib.suppress(KeyboardInterrupt):
             release.run(options.names)

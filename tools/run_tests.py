@@ -8,7 +8,7 @@ import pathlib
 import subprocess
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 import long_tests
 from junit import Result, read_junit
@@ -32,6 +32,8 @@ MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
 SHORT_STACKS = "malloc_context_size=4"
 FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
 CHECKS = "tests/checks"  # they need clang, so they belong to ./dev check
+PACKAGING = "tests/compat/packaging"
+UPGRADE = "tests/compat/storage/test_rolling_upgrade.py"
 THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed",
                           "console_logs_users_in_and_obeys_acls", "console_follows_a_reassignment",
                           "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one",
@@ -170,30 +172,58 @@ def run_long(run: Run) -> None:
     run.part(cases("long cases that run alone", "alone and long and not full", 0))
 
 
-def run_slow(run: Run) -> None:
+def run_slow_units(run: Run) -> None:
+    if run.part(build("release", "all")):
+        run.part(ctest("slow unit tests", "release", "/Slow", [SIMULATION]))
+        run.part(ctest("slow simulation", "release", SLOW_SIMULATION))
+
+
+def run_slow_cases(run: Run) -> None:
+    if not run.part(build("release", "all", "loadgen", "call_counter")):
+        return
     run.part(Part("install Kafka and clients", [sys.executable, "tests/clients/install.py"], is_test=False))
-    run.part(Part("build packages", [str(ROOT / "dev"), "package"], is_test=False))
-    run.part(ctest("slow unit tests", "release", "/Slow", [SIMULATION]))
-    run.parts(cases("slow cases", "full and not alone", SLOW_WORKERS, "--all"), background=ctest("slow simulation", "release", SLOW_SIMULATION))
-    run.part(cases("slow cases that run alone", "full and alone", 0, "--all"))
+    others = [f"--deselect={path}" for path in (PACKAGING, UPGRADE)]
+    run.part(cases("slow cases", "full and not alone", SLOW_WORKERS, "--all", *others))
+    run.part(cases("slow cases that run alone", "full and alone", 0, "--all", *others))
 
 
-def run_sanitized(run: Run, slow: bool) -> None:
-    if not (run.part(build("asan")) and run.part(build("tsan", "moldau"))):
+def run_upgrade(run: Run) -> None:
+    if run.part(build("release", "moldau")):
+        run.part(cases("rolling upgrades", "full", 0, "--all", UPGRADE))
+
+
+def run_packages(run: Run) -> None:
+    if run.part(Part("build packages", [str(ROOT / "dev"), "package"], is_test=False)):
+        run.part(cases("cases of the packages", "full", CORES, "--all", PACKAGING))
+
+
+def run_sanitized_units(run: Run) -> None:
+    if not run.part(build("asan")):
         return
     # scale_test.cc replaces operator new and delete with malloc and free, but not their nothrow forms.
     units = {"ASAN_OPTIONS": f"{SHORT_STACKS}:alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "5"}
+    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
+
+
+def run_sanitized_cases(run: Run, slow: bool = False) -> None:
+    if not (run.part(build("asan")) and run.part(build("tsan", "moldau"))):
+        return
+    simulation = {"ASAN_OPTIONS": SHORT_STACKS, "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}
     # Freed memory in the quarantine counts as resident, and some cases limit a node's resident memory.
     asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": f"{SHORT_STACKS}:quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
-    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
     run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
               pytest("asan slow wire cases", "", CORES, "tests/wire", "--sanitized", *exactly(SLOW_ADDRESS_SANITIZER_CASES), environment=asan),
               pytest("asan console cases", "not alone and not full", SLOW_WORKERS, *CONSOLE_API_CASES, "--sanitized", environment=asan),
               pytest("tsan cluster", "", 0, "--sanitized", *exactly(THREAD_SANITIZER_CASES), environment=tsan),
-              background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {**units, "ASAN_OPTIONS": SHORT_STACKS, "MOLDAU_SEEDS": "200"}))
+              background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], simulation))
     run.part(pytest("asan wire cases that run alone", "alone", 0, "tests/wire", "--sanitized", environment=asan))
     run.part(fuzzing(["--all"] if slow else []))
+
+
+# What --all adds, and what --sanitize runs. Each stage is a check of ./dev release-check, and must take less than an hour.
+SLOW_STAGES = {"slow-units": run_slow_units, "slow-cases": run_slow_cases, "upgrade": run_upgrade, "packages": run_packages}
+STAGES: dict[str, Callable[[Run], None]] = {**SLOW_STAGES, "sanitized-units": run_sanitized_units, "sanitized-cases": run_sanitized_cases}
 
 
 def test_binary(name: str) -> str:
@@ -232,6 +262,7 @@ def main() -> int:
     parser.add_argument("--long", action="store_true", help="only the long tests, which CI runs too: tests/long_tests.txt and the simulator's seeds")
     parser.add_argument("--all", action="store_true", help="also the long and the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
     parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan, and the fuzzers; --all fuzzes longer")
+    parser.add_argument("--stage", choices=STAGES, help="only one stage of --all or --sanitize")
     parser.add_argument("--resume", type=pathlib.Path, metavar="FOLDER",
                         help="skip the parts whose reports in that folder have passed on this commit; one folder for each kind of run")
     options = parser.parse_args()
@@ -240,19 +271,25 @@ def main() -> int:
         parser.error("--sanitize takes no names")
     if options.long and (names or options.all or options.sanitize):
         parser.error("--long takes no names, and neither --all nor --sanitize")
+    if options.stage and (names or options.all or options.sanitize or options.long):
+        parser.error("--stage takes no names, and none of --all, --sanitize and --long")
     if options.resume and names:
         parser.error("--resume takes no names")
     LOGS.mkdir(parents=True, exist_ok=True)
     run, started = Run(PassedParts(ROOT, options.resume) if options.resume else None), time.monotonic()
-    if options.sanitize:
-        run_sanitized(run, options.all)
+    if options.stage:
+        STAGES[options.stage](run)
+    elif options.sanitize:
+        run_sanitized_units(run)
+        run_sanitized_cases(run, options.all)
     elif options.long:
         run_long(run)
     elif not names:
         run_quick(run)
         if options.all and not any(result.name.startswith("build") for result in run.results):  # a build has a result only if it fails
             run_long(run)
-            run_slow(run)
+            for stage in SLOW_STAGES.values():
+                stage(run)
     for name in names:
         run_named(run, name, options.all)
     return run.finish(time.monotonic() - started)

@@ -31,6 +31,24 @@ def test_it_resumes_only_on_the_same_commit(root):
     assert results(root, checks, "needs") == (False, ["passed", "not run"])
 
 
+def test_after_a_fix_only_passed_checks_that_it_cannot_affect_are_taken_over(root):
+    checks = {"kept": "true", "affected": "true", "failing": "false"}
+    first = ReleaseCheck(root, clean_commit(root), checks, root / "build")
+    first.run([])
+    earlier = first
+    for _ in range(2):
+        subprocess.run(COMMIT.split(), cwd=root, check=True)
+        later = ReleaseCheck(root, clean_commit(root), checks, root / "build")
+        later.take_over(earlier, ["affected"])
+        assert [later.outcome(name).result for name in checks] == ["passed", "not run", "not run"]
+        assert later.outcome("kept").earlier_commit == first.commit[:12]
+        earlier = later
+
+
+def test_it_runs_every_stage_of_the_tests():
+    assert all(f"--stage {name} " in CHECKS[name] for name in run_tests.STAGES)
+
+
 @pytest.mark.parametrize("change", ["touch new", COMMIT], ids=["file", "commit"])
 def test_a_change_of_the_work_tree_ends_it(root, change):
     assert results(root, {"changes": change, "next": "true"}) == (False, ["stopped", "not run"])
