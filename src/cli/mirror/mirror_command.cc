@@ -40,7 +40,8 @@ Result<config::Properties> given_mirror_settings(const MirrorSetup& setup) {
 
 // The topics that a vendor's cluster has for itself are excluded until --topics says what is wanted. `stored`: null for a new mirror.
 config::Properties with_vendor_topics_excluded(config::Properties given, const mirror::Settings* stored) {
-  constexpr std::string_view kVendorTopics = "_confluent.*,_redpanda.*";
+  // The topics of ksqlDB, _confluent-ksql-*, hold the users' queries and their state. RE2 cannot exempt a longer prefix.
+  constexpr std::string_view kVendorTopics = "_confluent-[^k].*,_confluent_.*,_redpanda.*";
   const std::string key(mirror::kTopicsExclude);
   std::string_view earlier = stored ? stored->get(key) : kVendorTopics;
   if (!earlier.ends_with(kVendorTopics)) return given;
@@ -171,7 +172,8 @@ void add_mirror_settings(CLI::App& app, MirrorSetup& setup) {
     app.add_option(option, setup.settings[key], description)->expected(1)->allow_extra_args(false);
   };
   add("--topics", mirror::kTopicsInclude,
-      "regular expressions for the topics, separated by commas; at first all but _confluent* and _redpanda*");
+      "regular expressions for the topics, separated by commas; at first all but the vendors' own; never "
+      "__*");
   add("--exclude-topics", mirror::kTopicsExclude, "likewise, for topics to leave out");
   add("--groups", mirror::kGroupsInclude, "likewise, for the groups whose offsets are copied; at first all");
   add("--exclude-groups", mirror::kGroupsExclude, "likewise, for groups to leave out");

@@ -41,13 +41,15 @@ def test_redpandas_values_are_translated_or_replaced(context):
 def test_vendors_own_topics_are_copied_only_by_name(context):
     def copied(count):
         return [row["topic"] for row in mirror.until(lambda seen: len(seen["topics"]) >= count and seen["topics"])]
-    source = context.close_at_end(ScriptedSource(**{name: Log() for name in ("_confluent-metrics", "_redpanda.audit_log", "_schemas", "later")}))
+    ksql = "_confluent-ksql-default__command_topic"
+    names = ("_confluent-metrics", "_confluent_balancer_api_state", "_redpanda.audit_log", ksql, "_schemas", "later")
+    source = context.close_at_end(ScriptedSource(**{name: Log() for name in names}))
     mirror = Mirror(context, source).create("--exclude-topics", "later")
-    assert copied(1) == ["_schemas"]
+    assert copied(2) == [ksql, "_schemas"]
     mirror.run("start", "--exclude-topics", "other")
-    assert copied(2) == ["_schemas", "later"]
+    assert copied(3) == [ksql, "_schemas", "later"]
     mirror.run("start", "--topics", "_schemas,later,_confluent-metrics")
-    assert copied(3) == ["_confluent-metrics", "_schemas", "later"]
+    assert copied(4) == [ksql, "_confluent-metrics", "_schemas", "later"]
 
 
 class Rebatched(Log):
