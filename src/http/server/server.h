@@ -8,6 +8,7 @@
 //
 // Owner: the lane that it was made with.
 #pragma once
+#include <atomic>
 #include <list>
 #include <memory>
 #include <utility>
@@ -55,7 +56,7 @@ class Server {
   std::list<std::pair<Handler*, Traffic>> handlers_;
   size_t buffered_bytes_ = 0;
   size_t application_requests_ = 0;  // being handled or responded to
-  bool is_accepting_ = true;
+  std::atomic<bool> is_accepting_ = true;
   std::unique_ptr<io::Listener> listener_;
   std::list<std::shared_ptr<Connection>> connections_;  // the one that has waited longest is first
 };

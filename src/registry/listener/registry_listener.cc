@@ -44,7 +44,8 @@ void RegistryListener::listen(io::Endpoint at, std::function<void(io::IoResult<i
 }
 
 void RegistryListener::open() {
-  p_.lane.run([this] { server_.set_accepting(true); });
+  // A task for the lane could run after a connection that a script opens as soon as the node is ready.
+  server_.set_accepting(true);
 }
 
 void RegistryListener::stop() {
