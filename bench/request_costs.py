@@ -18,7 +18,7 @@ from figures_backlog import age
 from figures_operations import write_to_each
 from meter import Counts, MeteredNode
 
-MOST_ATTEMPTS = 6
+ROUNDS, MOST_ROUNDS = 3, 8
 LOGS = 1000
 ONE_AT_A_TIME = ["--conns", 1, "--depth", 1]
 PRODUCE = ["--mode", "produce", "--requests", 4000]
@@ -73,20 +73,29 @@ def log_costs(node: MeteredNode) -> dict[str, Counts]:
     return results | {"idle stop": per_log(subject.broker.stop)}
 
 
+def request_costs(node: MeteredNode) -> dict[str, Counts]:
+    """The least of several rounds. The node's periodic work, such as growing its reserve file, can double the counts of one."""
+    pid = node.subject.process.pid
+    rounds: list[dict[str, Counts]] = []
+    cached_rounds = 0
+    while cached_rounds < ROUNDS and len(rounds) < MOST_ROUNDS:
+        topic = node.subject.fresh_topic({"segment.bytes": 16 << 20}, partitions=1)
+        results = {"produce": costs(node, topic, PRODUCE)}
+        from_disk = bytes_read(pid, "read_bytes")
+        results["recent fetch"] = costs(node, topic, READ_ALL)
+        age(node.subject, topic)
+        results |= {"first fetch": costs(node, topic, READ_ALL), "repeated fetch": costs(node, topic, READ_ALL)}
+        rounds.append(results)
+        if bytes_read(pid, "read_bytes") == from_disk:
+            cached_rounds += 1
+        else:
+            print(f"the kernel has evicted pages, which the node verifies again: {results}", file=sys.stderr)
+    return {load: {key: min(results[load][key] for results in rounds) for key in counts} for load, counts in rounds[0].items()}
+
+
 def main(folder: str) -> None:
     with MeteredNode(pathlib.Path(folder), lanes=1) as node:
-        for _ in range(MOST_ATTEMPTS):
-            topic = node.subject.fresh_topic({"segment.bytes": 16 << 20}, partitions=1)
-            results = {"produce": costs(node, topic, PRODUCE)}
-            from_disk = bytes_read(node.subject.process.pid, "read_bytes")
-            results["recent fetch"] = costs(node, topic, READ_ALL)
-            age(node.subject, topic)
-            results |= {"first fetch": costs(node, topic, READ_ALL), "repeated fetch": costs(node, topic, READ_ALL)}
-            if bytes_read(node.subject.process.pid, "read_bytes") == from_disk:
-                break
-            print(f"the kernel has evicted pages, which the node verifies again: {results}", file=sys.stderr)
-        results |= log_costs(node)
-    print(json.dumps(results))
+        print(json.dumps(request_costs(node) | log_costs(node)))
 
 
 if __name__ == "__main__":

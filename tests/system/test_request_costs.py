@@ -33,6 +33,7 @@ def test_requests_stay_cheap(tmp_path):
     done = run([sys.executable, ROOT / "bench" / "request_costs.py", tmp_path], within=120, check=True)
     costs = json.loads(done.stdout)
     excess = {(load, key): costs[load][key] for load, limits in LIMITS.items() for key in limits if costs[load][key] > limits[key]}
-    assert not excess, done.stderr
-    assert not shares_syncs(tmp_path) or max(costs["creation"]["syncs"], costs["stop"]["syncs"]) <= SHARED_SYNCS, done.stderr
+    print(done.stderr)
+    assert not excess
+    assert not shares_syncs(tmp_path) or max(costs["creation"]["syncs"], costs["stop"]["syncs"]) <= SHARED_SYNCS
     assert costs["first fetch"]["bytes read"] > 1.9, "older data is verified before it is sent"
