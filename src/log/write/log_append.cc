@@ -8,6 +8,7 @@
 #include "log/segment/segment.h"
 #include "log/state/batch_frame.h"
 #include "log/state/mirror_seal.h"
+#include "log/write/append_rules.h"
 #include "log/write/log_appender.h"
 
 namespace moldau {
@@ -64,10 +65,8 @@ struct LogAppender::Appending {
 
 Result<AppendResult> LogAppender::append_as_leader(MutableBytes batches, const AppendOptions& how) {
   TRY(log_.files.usable());
-  Appending a{
-      .bytes = batches,
-      .producers = ProducerAppend(log_.producers.state(), {how.origin, how.guard, how.transaction_version,
-                                                           log_.options.transaction_partition_verification})};
+  Appending a{.bytes = batches,
+              .producers = ProducerAppend(log_.producers.state(), producer_rules(how, log_.options))};
   Offset next = log_.segments.end();
   for (size_t at = 0; at < batches.size();) {
     if (!whole_batch(batches.subspan(at)))
@@ -134,11 +133,7 @@ Result<AppendResult> LogAppender::append(Appending& a, const AppendOptions& how)
                         .last_offset = log_.segments.end() - 1,
                         .log_start = log_.segments.log_start()};
   // A follower takes what its leader wrote under a larger segment.bytes: the bytes get a segment of their own.
-  if (how.origin != AppendOrigin::kReplication &&
-      static_cast<int64_t>(a.bytes.size()) > log_.options.segment_bytes)
-    return fail(ErrorCode::kRecordListTooLarge, log_.files.name() + ": " + std::to_string(a.bytes.size()) +
-                                                    " bytes don't fit a segment of segment.bytes=" +
-                                                    std::to_string(log_.options.segment_bytes));
+  TRY(check_fits_segment(log_.files, a.bytes, how, log_.options));
   const bool rolls = leave_vanished_file(log_, how.now_ms) || must_roll(a, how.now_ms);
   if (pending_open_ || (how.open_files == OpenFiles::kInPool && defer_open(a, rolls)))
     return AppendResult{.log_start = log_.segments.log_start(), .needs_open = true};

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "log/state/mirror_seal.h"
+#include "log/write/append_rules.h"
 #include "mirror/topic_mark.h"
 #include "record/batch_walk.h"
 #include "replication/replica/mirror_rules.h"
@@ -41,17 +42,13 @@ Result<AppendResult> write_as_given(PartitionLog& owner, PartitionRole& role, By
 Status check_behind_seal(PartitionLog& owner, const BatchHeader& seal, MutableBytes batch,
                          const AppendOptions& how) {
   const LogOptions& options = owner.log().options();
-  if (std::ssize(batch) > options.segment_bytes)
-    return fail(ErrorCode::kRecordListTooLarge,
-                fmt::format("{}: {} bytes don't fit a segment of segment.bytes={}", owner.name(),
-                            batch.size(), options.segment_bytes));
+  TRY(check_fits_segment(owner, batch, how, options));
   ProducerState state = owner.log().producers();
   ProducerAppend sealing(state, {.origin = AppendOrigin::kReplication});
   TRY(sealing.add(seal));
   sealing.commit(how.now_ms);
   stamp_batch(batch.data(), seal.next_offset(), how.leader_epoch);
-  ProducerAppend writing(
-      state, {how.origin, how.guard, how.transaction_version, options.transaction_partition_verification});
+  ProducerAppend writing(state, producer_rules(how, options));
   TRY(writing.add(BatchHeader(batch.data())));
   return {};
 }
