@@ -138,6 +138,10 @@ Status update(Session& session, const std::vector<Change>& changes, UpgradeType 
     return fail(ErrorCode::kInvalidRequest,
                 "no feature was given: use --feature NAME=LEVEL or --release-version NAME");
   TRY(warn_of_unknown_features(session, changes));
+  if (std::ranges::any_of(
+          changes, [](const Change& change) { return change.name == kRegistryFeature && change.level == 0; }))
+    session.warn(fmt::format("a broker that still has moldau.schema.registry.listener raises {} again",
+                             kRegistryFeature));
   protocol::UpdateFeaturesRequest request;
   request.timeout_ms = session.cluster.timeout_ms();
   request.validate_only = dry_run;
@@ -182,9 +186,6 @@ void add_disable(CommandLine& line) {
   CLI::App& app = line.add("disable", "set features to level 0", [wish](Session& session) -> Status {
     std::vector<Change> changes;
     for (const std::string& name : wish->features) changes.push_back({name, 0});
-    if (std::ranges::find(wish->features, kRegistryFeature) != wish->features.end())
-      session.warn(fmt::format("a broker that still has moldau.schema.registry.listener raises {} again",
-                               kRegistryFeature));
     return update(session, changes,
                   wish->unsafe ? UpgradeType::kUnsafeDowngrade : UpgradeType::kSafeDowngrade, wish->dry_run);
   });

@@ -167,10 +167,12 @@ Result<ClusterSpec> read_whole_spec(Cluster& cluster, std::vector<std::string>& 
   TRY_ASSIGN(auto topics, all_topics(cluster));
   std::erase_if(topics, [](const TopicInfo& topic) { return is_made_by_brokers(topic.name); });
   // An empty _schemas in another cluster would keep a mirror from copying this one.
-  if (registry::settings_of_built_in(cluster).is_configured() &&
-      std::erase_if(topics, [](const TopicInfo& topic) { return topic.name == kSchemasTopic; }) > 0)
+  if (const auto schemas = std::ranges::find(topics, kSchemasTopic, &TopicInfo::name);
+      schemas != topics.end() && registry::settings_of_built_in(cluster).is_configured()) {
+    topics.erase(schemas);
     warnings.emplace_back(
         "left out the schema registry and its topic: `moldau schema export` prints the schemas");
+  }
   TRY(reader.add_topics(topics));
   reader.spec.resources[kAllBrokers] = {};
   TRY_ASSIGN(const auto described, describe_cluster(cluster, "the cluster"));
