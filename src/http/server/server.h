@@ -6,7 +6,7 @@
 // 4. Application requests occupy at most three quarters of the connections, so that probes and scrapes get the rest.
 // 5. Their unsent responses share max_unsent_bytes. A further one closes the connections that have read nothing for longest.
 //
-// Owner: the lane that it was made with.
+// Owner: the lane that it was made with. Any thread may call set_accepting().
 #pragma once
 #include <atomic>
 #include <list>
