@@ -27,7 +27,7 @@ def stage(name: str) -> str:
 # With empty caches, the long builds would take the checks that follow them beyond an hour. So they are checks of their own.
 CHECKS = {
     "check": "./dev check",
-    "tests": "./dev test && ./dev test --long",
+    "tests": ".ci/run",
     "clients": "python3 tests/clients/install.py",
     "slow-cases": stage("slow-cases"),
     "slow-units": stage("slow-units"),
