@@ -29,10 +29,11 @@ def compile_node_module(into: pathlib.Path) -> None:
 def build_npm_package(release: Release, work: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
     tree, cpu = work / "npm", NODE_ARCHITECTURES[platform.machine()]
     compile_node_module(tree)
-    # With `os` or `cpu`, npm would refuse to install a project's other packages too. So start() checks the machine.
+    # With `os` or `cpu`, npm would refuse to install a project's other packages too. So start() and the command check the machine.
     manifest = json.loads((PACKAGING / "npm" / "package.json").read_text()) | {"version": release.version, "config": {"cpu": cpu}}
     put(tree / "package.json", json.dumps(manifest, indent=2) + "\n")
     put(tree / "bin" / "moldau", release.program, 0o755)
+    put(tree / "command.sh", (PACKAGING / "npm" / "command.sh").read_text().replace("@MACHINE@", platform.machine()), 0o755)
     shutil.copytree(release.tree / "share/doc/moldau", tree, ignore=shutil.ignore_patterns("examples"), dirs_exist_ok=True)
     archive = output / f"moldau-{release.version}-npm-{cpu}.tgz"
     write_tar(archive, tree, release.time, top="package")

@@ -169,6 +169,10 @@ def test_package_npm_installs_on_macos(tmp_path):
     node = ["node", "--require", pretend]
     run([*node, shutil.which("npm"), "install", "--prefix", tmp_path, "--offline", "--no-audit", "--no-fund", package("*.tgz")], check=True)
     assert "this machine is darwin on arm64" in run([*node, "--eval", 'require("moldau").start()'], cwd=tmp_path).stderr
+    (tmp_path / "uname").write_text("#!/bin/sh\necho Darwin arm64\n")
+    (tmp_path / "uname").chmod(0o755)
+    refused = run([tmp_path / "node_modules/.bin/moldau", "--version"], env={"PATH": f"{tmp_path}:/usr/bin:/bin"})
+    assert refused.returncode == 1 and "this machine is Darwin arm64" in refused.stderr
 
 
 @pytest.mark.full
