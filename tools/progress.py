@@ -13,7 +13,8 @@ from collections.abc import Callable, Iterator
 
 INTERVAL_S = 10.0
 NINJA_STATUS = re.compile(r"\[(\d+)/(\d+)\] ")
-TEST_STATUS = re.compile(r"\[ *(\d+%)\]|^ *(\d+/\d+) Test|^ +\d+:\d\d  (.*)", re.MULTILINE)  # pytest, ctest, this module
+OWN_LINE = re.compile(r" +\d+:\d\d  (.*)")
+TEST_STATUS = re.compile(rf"\[ *(\d+%)\]|^ *(\d+/\d+) Test|^{OWN_LINE.pattern}", re.MULTILINE)  # pytest, ctest, this module
 
 
 @contextlib.contextmanager
@@ -42,6 +43,12 @@ def status_in(log: pathlib.Path) -> str:
         file.seek(max(0, log.stat().st_size - 4096))
         found = TEST_STATUS.findall(file.read().decode(errors="replace"))
     return "".join(found[-1]) if found else ""
+
+
+def last_result_line(log: pathlib.Path) -> str:
+    """The log's last line that is not a progress line."""
+    lines = reversed(log.read_text(errors="replace").splitlines())
+    return next((line for line in lines if line.strip() and not OWN_LINE.match(line)), "")
 
 
 def main(label: str, *command: str) -> int:

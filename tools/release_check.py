@@ -14,7 +14,7 @@ import time
 from collections.abc import Mapping, Sequence
 
 from passed_parts import clean_commit
-from progress import showing, status_in
+from progress import last_result_line, showing, status_in
 from user_cache import CACHE
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -101,8 +101,7 @@ class ReleaseCheck:
         with open(log, "w") as output, showing(name, functools.partial(status_in, log), interval_s=60):
             code = subprocess.call(["sh", "-c", self.checks[name]], cwd=self.root, env=environment, stdin=subprocess.DEVNULL,
                                    stdout=output, stderr=subprocess.STDOUT)
-        last_line = log.read_text(errors="replace").strip().rpartition("\n")[2]
-        return Outcome("passed" if code == 0 else "failed", (time.monotonic() - started) / 60, last_line[:100])
+        return Outcome("passed" if code == 0 else "failed", (time.monotonic() - started) / 60, last_result_line(log)[:100])
 
     def report(self) -> bool:
         """Prints the table, and returns whether all checks have passed."""

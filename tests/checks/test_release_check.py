@@ -45,6 +45,11 @@ def test_after_a_fix_only_passed_checks_that_it_cannot_affect_are_taken_over(roo
         earlier = later
 
 
+def test_the_table_shows_a_result_and_no_progress_line(root, capsys):
+    results(root, {"soak": "echo 361 rounds; echo '  57:00  soak'"})
+    assert capsys.readouterr().out.splitlines()[-2].endswith("361 rounds")
+
+
 def test_it_runs_every_stage_of_the_tests():
     assert all(f"--stage {name} " in CHECKS[name] for name in run_tests.STAGES)
 
