@@ -144,6 +144,7 @@ void ClusterFaults::crash_at_disk_call(Node& node) {
   if (!node.running() || is_lossy(c_.plan())) return;
   c_.rare().met("fault: crash at a disk call");
   const bool power = c_.plan().peril == DiskPeril::kFlushed && may_lose_power(c_, node) && dice_.chance(50);
+  node.has_crashed = true;
   c_.world().crash_at_disk_call(*node.machine, dice_.between(1, 150),
                                 power ? Crash::kPowerLoss : Crash::kProcessKill);
   start_later(node);
