@@ -29,6 +29,7 @@ enum class Allowance : uint8_t {
   kClockSkew,
   kSharedQuota,
   kSuspendedRegistry,
+  kForeignManifest,
 };
 
 inline constexpr auto kAllowanceNames = std::to_array<std::string_view>({
@@ -51,8 +52,9 @@ inline constexpr auto kAllowanceNames = std::to_array<std::string_view>({
     "clock skew",
     "shared quota",
     "suspended registry",
+    "foreign manifest",
 });
-static_assert(kAllowanceNames.size() == static_cast<size_t>(Allowance::kSuspendedRegistry) + 1);
+static_assert(kAllowanceNames.size() == static_cast<size_t>(Allowance::kForeignManifest) + 1);
 
 inline constexpr std::string_view kAllowancePrefix = "allowance: ";  // of the counters
 

@@ -37,6 +37,7 @@ class VictimFaults {
   Prng& dice_;
   ClusterWorld::Node& victim_;
   std::unique_ptr<SimFileSystem> copy_;
+  const SimNode* copied_machine_ = nullptr;
   std::map<std::string, std::unique_ptr<SimFileSystem>> unmounted_;  // by directory
   WallMs clock_error_ms_ = 0;
 };
