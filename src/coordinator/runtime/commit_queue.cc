@@ -6,7 +6,8 @@
 namespace moldau {
 
 void CommitQueue::add(Offset end, bool needs_lease, Callback callback) {
-  entries_.push_back({end, needs_lease, lane_.clock().now() + timeout_, std::move(callback)});
+  const Instant now = lane_.clock().now();
+  entries_.push_back({end, needs_lease, now, now + timeout_, std::move(callback)});
 }
 
 void CommitQueue::release() {
@@ -16,7 +17,9 @@ void CommitQueue::release() {
   while (!entries_.empty()) {
     // The partition stops leading before close() is called. A follower's high watermark covers another leader's records.
     const bool committed = partition_->leads() && entries_.front().end <= partition_->high_watermark();
-    lacks_lease = committed && entries_.front().needs_lease && partition_->role().may_be_replaced();
+    // A broker that misses a failover of the controller is fenced although followers fetch, so an earlier fetch proves too little.
+    lacks_lease = committed && entries_.front().needs_lease &&
+                  partition_->role().may_be_replaced(entries_.front().added);
     const bool succeeds = committed && !lacks_lease;
     if (!succeeds && entries_.front().deadline > lane_.clock().now()) break;
     Callback callback = std::move(entries_.front().callback);
@@ -25,7 +28,8 @@ void CommitQueue::release() {
   }
   releasing_ = false;
   if (entries_.empty()) return timer_.cancel();
-  // The fetches of idle followers do not reach the partition, so nothing announces a new lease.
+  // Idle followers fetch again once their waiting fetch ends. That does not reach the partition, so nothing announces a new lease.
+  if (lacks_lease) partition_->role().watches().release_fetches();
   constexpr Duration kLeasePoll = std::chrono::milliseconds(50);
   const Instant poll = lacks_lease ? lane_.clock().now() + kLeasePoll : Instant::max();
   timer_ = lane_.at(std::min(entries_.front().deadline, poll), [this] { release(); });

@@ -33,6 +33,7 @@ class CommitQueue final : public GrowthListener, public std::enable_shared_from_
   struct Entry {
     Offset end;
     bool needs_lease;
+    Instant added;
     Instant deadline;
     Callback callback;
   };

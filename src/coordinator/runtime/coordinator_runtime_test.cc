@@ -106,6 +106,17 @@ class CoordinatorRuntimeTest : public testing::TestWithParam<uint64_t> {
   }
   void settle() { bench_.world().run_for(2s); }
 
+  void fetch_as_follower(Offset offset) {
+    const auto fetch = std::make_shared<ports::FetchRequest>();
+    fetch->parts.push_back({.partition = bench_.id("leases"), .offset = offset, .max_bytes = 1000});
+    fetch->replica = ports::FetchingReplica{BrokerId(2)};
+    caller().post([&] {
+      std::make_shared<test::TestFetcher>(bench_.process().partitions(), caller())
+          ->fetch(*fetch, [](const auto& /*outcomes*/) {});
+    });
+    bench_.world().run_for(100ms);
+  }
+
   template <class Begin>
   Pending begin(const std::string& key, const Begin& operation) {
     auto pending = std::make_shared<std::string>();
@@ -195,17 +206,24 @@ TEST_P(CoordinatorRuntimeTest, WritesAndLaterReadsWaitForTheHighWatermark) {
   const Pending reading = get("a");
   settle();
   EXPECT_EQ(*writing + *reading, "");
-  const auto fetch = std::make_shared<ports::FetchRequest>();
-  fetch->parts.push_back({.partition = bench_.id("leases"), .offset = Offset(1), .max_bytes = 1000});
-  fetch->replica = ports::FetchingReplica{BrokerId(2)};
-  caller().post([&] {
-    std::make_shared<test::TestFetcher>(bench_.process().partitions(), caller())
-        ->fetch(*fetch, [](const auto& /*outcomes*/) {});
-  });
-  bench_.world().run_for(100ms);
+  fetch_as_follower(Offset(1));
   EXPECT_EQ(*writing, "stored");
   EXPECT_EQ(*reading, "1");
   EXPECT_EQ(result(put("a", "2")), "COORDINATOR_NOT_AVAILABLE");
+}
+
+TEST_P(CoordinatorRuntimeTest, WithoutTheControllerAReadWaitsForALaterFetch) {
+  create(1, test::kSelf, BrokerId(2));
+  EXPECT_EQ(result(get("a")), "none");
+  for (size_t lane = 0; lane < runtime().lanes().size(); ++lane)
+    bench_.process().partitions().lane(lane).host()->lease.set_end(Instant::min());
+  EXPECT_EQ(result(get("a")), "COORDINATOR_NOT_AVAILABLE");
+  fetch_as_follower(Offset(0));
+  const Pending reading = get("a");
+  bench_.world().run_for(100ms);
+  EXPECT_EQ(*reading, "");
+  fetch_as_follower(Offset(0));
+  EXPECT_EQ(*reading, "none");
 }
 
 TEST_P(CoordinatorRuntimeTest, ANewEpochReloadsTheShardAndKeepsChangesThatArriveMeanwhile) {

@@ -110,14 +110,14 @@ bool PartitionRole::is_deserted() {
   return is_silent;
 }
 
-bool PartitionRole::may_be_replaced() {
+bool PartitionRole::may_be_replaced(Instant asked_at) {
   if (is_cut_off_) return true;
   const Instant now = host_.lane.clock().now();
   const std::optional<Instant> since = host_.lease.needs_fetch_after(now, max_silence());
   if (!since) return false;
   // Just after a pause, a follower that this leader knows as offline may have returned and replaced it.
   if (*since > now && leader_ && leader_->has_followers()) return true;
-  return is_deserted_since(*since);
+  return is_deserted_since(std::max(*since, asked_at));
 }
 
 ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {

@@ -31,7 +31,8 @@ class PartitionRole {
   // Whether it is a leader whose followers have stopped fetching.
   bool is_deserted();
   // Neither the controller nor a follower has lately confirmed this leader, so its state may be outdated.
-  bool may_be_replaced();
+  // A follower's fetch counts only if it came after `asked_at`.
+  bool may_be_replaced(Instant asked_at = Instant::min());
 
   // ---- only for Partition, which changes its other parts in the same step
   bool leads_in(LeaderEpoch epoch) const { return leader_ && epoch == epoch_; }
