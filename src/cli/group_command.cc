@@ -227,27 +227,30 @@ Status describe(Session& session, std::vector<std::string> names) {
 
 // ---- delete, delete-offsets
 
+Status remove_group(Cluster& cluster, const std::string& name) {
+  const auto before = describe_group(cluster, name);
+  if (!before && is_retriable(before.error().code)) return std::unexpected(before.error());
+  const auto error_of = [](const protocol::DeleteGroupsResponse& r) {
+    return r.results.empty() ? ErrorCode::kNone : static_cast<ErrorCode>(r.results.front().error_code);
+  };
+  const protocol::DeleteGroupsRequest request{.groups_names = {name}};
+  TRY_ASSIGN(const auto reply, ask_coordinator(cluster, name, request, error_of));
+  const ErrorCode error = error_of(reply.message);
+  // A coordinator that moves after it has written the deletion returns an error, and the retry then finds no group.
+  if (error == ErrorCode::kNone || (error == ErrorCode::kGroupIdNotFound && before)) return {};
+  if (error == ErrorCode::kNonEmptyGroup)
+    return fail(error, fmt::format("group {} has members; stop them first", name));
+  return std::unexpected(answer_error(fmt::format("group {}", name), static_cast<int16_t>(error)));
+}
+
 Status remove(Session& session, const std::vector<std::string>& names) {
   Table table{"groups", {"group"}, {}};
   std::vector<std::string> deleted;
   for (const std::string& name : names) {
-    protocol::DeleteGroupsRequest request;
-    request.groups_names = {name};
-    const auto error_of = [](const protocol::DeleteGroupsResponse& r) {
-      return r.results.empty() ? ErrorCode::kNone : static_cast<ErrorCode>(r.results.front().error_code);
-    };
-    const auto reply = ask_coordinator(session.cluster, name, request, error_of);
-    if (!reply) {
-      session.failed(reply.error());
-      continue;
-    }
-    const ErrorCode error = error_of(reply->message);
-    if (error == ErrorCode::kNonEmptyGroup)
-      session.failed({error, fmt::format("group {} has members; stop them first", name)});
-    else if (error != ErrorCode::kNone)
-      session.failed(answer_error(fmt::format("group {}", name), static_cast<int16_t>(error)));
-    else
+    if (const Status removed = remove_group(session.cluster, name))
       deleted.push_back(name);
+    else
+      session.failed(removed.error());
   }
   for (const std::string& name : deleted) table.rows.push_back({name});
   session.conclude(fmt::format("Deleted {}.", names_phrase("group", deleted)), table);

@@ -188,6 +188,9 @@ Result<json::Object> delete_group(const Call& call) {
     case ErrorCode::kNone: return Warnings().done();
     case ErrorCode::kNonEmptyGroup: return group_has_members();
     case ErrorCode::kGroupIdNotFound: return group_failure(id, error);
+    case ErrorCode::kNotCoordinator:
+    case ErrorCode::kCoordinatorNotAvailable:
+      return fail(error, "The group's coordinator is moving. The group may have been deleted.");
     case ErrorCode::kGroupAuthorizationFailed:
       return fail(error, fmt::format("You may not delete the group \"{}\".", id));
     default: return fail(error, fmt::format("Deleting the group \"{}\" failed: {}.", id, error_name(error)));

@@ -4,9 +4,11 @@ import concurrent.futures
 import itertools
 import pathlib
 import shutil
+import subprocess
 import threading
 
-from harness.cluster import Cluster, format_storage, long_timeouts
+from harness.broker import MOLDAU
+from harness.cluster import Cluster, format_storage, long_timeouts, stalled
 from harness.commands import at_terminal, moldau, moldau_json
 from harness.load import SteadyLoad, verify
 from harness.waiting import wait_until
@@ -48,6 +50,21 @@ def test_two_drains_at_once_and_one_after_them_fill_none_of_their_brokers(contex
     at_once(cluster, "broker decommission 4 --drain-only", "broker decommission 5 --drain-only")
     moldau_json(cluster, "broker decommission 3 --drain-only")
     assert collections.Counter(itertools.chain(*replicas_of(cluster, "t"))) == {1: 20, 2: 20}
+
+
+def test_a_group_counts_as_deleted_although_the_first_attempt_has_returned_an_error(context):
+    overrides = long_timeouts(60_000) | {"offsets.commit.timeout.ms": "200", "offsets.topic.replication.factor": "2"}
+    cluster = Cluster(context, ["moldau"] * 2, overrides=overrides).start()
+    moldau_json(cluster, "topic create t -p 1")
+    moldau_json(cluster, "group reset-offsets g --topic t --to-earliest --execute")
+    coordinator = cluster.brokers[moldau_json(cluster, "group list")[0]["coordinator"]]
+    follower = next(broker for broker in cluster.brokers.values() if broker is not coordinator)
+    command = [MOLDAU, "group", "delete", "g", "--bootstrap-server", coordinator.bootstrap]
+    with stalled(follower):
+        deleting = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
+        assert "waiting for the coordinator of group g" in deleting.stderr.readline()
+    assert "NOT_FOUND" not in deleting.communicate(timeout=60)[1] and deleting.returncode == 0
+    assert "GROUP_ID_NOT_FOUND" in moldau(cluster, "group", "delete", "g", check=False).stderr
 
 
 def change_all_else(cluster: Cluster, folder: pathlib.Path, ending: threading.Event) -> None:
