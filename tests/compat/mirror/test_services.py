@@ -129,6 +129,16 @@ def test_promote_needs_no_round_trip_for_each_group(context):
     assert source.round_trips < len(source.groups)
 
 
+def test_verify_needs_no_round_trip_for_each_partition(context):
+    logs = {f"t{n}": Log(configs={"cleanup.policy": "compact" if n % 2 else "delete"}).add(b"a", key=b"k") for n in range(200)}
+    source = context.close_at_end(DistantSource(**logs))
+    mirror = Mirror(context, source).create()
+    mirror.until_equal()
+    source.round_trips = 0
+    mirror.run("verify")
+    assert source.round_trips < 40
+
+
 class Msk(ScriptedSource):
     """Admits the tokens of one access key. iam_token_test.cc checks the signature."""
 
