@@ -5,23 +5,41 @@
 #include <algorithm>
 #include <set>
 
+#include "client/admin/controller_reports.h"
 #include "client/admin/throttles.h"
 
 namespace moldau::cli {
 namespace {
 
+// Empty under a Kafka controller, which degrades no broker.
+std::map<int32_t, std::string> degradation_causes(Cluster& cluster) {
+  std::map<int32_t, std::string> causes;
+  const auto status = client::request_controller_status(cluster);
+  if (!status) return causes;
+  for (const json::Value& broker : json::elements(json::find(&*status, "degraded_brokers"))) {
+    const auto id = json::as_integer<int32_t>(json::find(&broker, "broker"));
+    const json::Value* cause = json::find(&broker, "cause");
+    if (id && cause && cause->is_string()) causes[*id] = std::string(cause->get_string());
+  }
+  return causes;
+}
+
 std::vector<std::string> what_it_waits_for(const PartitionInfo& p, const Reassignment& r,
-                                           std::optional<int64_t> throttle) {
+                                           std::optional<int64_t> throttle,
+                                           const std::map<int32_t, std::string>& degraded) {
   const auto is_missing = [&](int32_t id) {
     return std::ranges::count(p.isr, id) == 0 && std::ranges::count(r.removing, id) == 0;
   };
   std::vector<std::string> why;
   if (!p.has_leader()) why.push_back("a leader");
+  for (const int32_t id : r.replicas)
+    if (const auto cause = degraded.find(id); cause != degraded.end())
+      why.push_back(fmt::format("broker {}: degraded, because {}", id, cause->second));
   // Where fewer are added than removed, the controller waits for all that stay. With quorum.required.acks, it waits for enough.
   const bool needs_all = r.adding.size() < r.removing.size() || std::ranges::none_of(r.adding, is_missing);
   bool copies = false;
   for (int32_t id : needs_all ? r.replicas : r.adding) {
-    if (!is_missing(id)) continue;
+    if (!is_missing(id) || degraded.contains(id)) continue;
     const bool offline = id < 0 || std::ranges::find(p.offline, id) != p.offline.end();
     why.push_back(id < 0 ? "a broker for a placeholder"
                          : fmt::format("broker {}: {}", id, offline ? "offline" : "catches up"));
@@ -67,6 +85,7 @@ Result<ReassignmentProgress::Look> ReassignmentProgress::look(std::set<BrokerId>
     const std::set<int32_t> involved = plan_throttles({}, look.running, {}).brokers;
     if (const auto rates = read_throttle_rates(session_.cluster, &involved, look.unresponsive))
       look.throttle = lowest_throttle_rate(*rates);
+    look.degraded = degradation_causes(session_.cluster);
   }
   if (std::ranges::any_of(plan_, [](const Move& move) { return !move.log_dirs.empty(); })) {
     TRY_ASSIGN(look.locations, replica_locations(session_.cluster));
@@ -103,7 +122,7 @@ std::vector<Cell> ReassignmentProgress::running_row(const Look& now, const Reass
           bytes.known ? Cell(bytes.all) : Cell(),
           percent,
           Cell(seconds_left(now, r)),
-          p ? what_it_waits_for(*p, r, now.throttle) : std::vector<std::string>()};
+          p ? what_it_waits_for(*p, r, now.throttle, now.degraded) : std::vector<std::string>()};
 }
 
 std::vector<Cell> ReassignmentProgress::planned_row(const Look& now, const Move& move) const {

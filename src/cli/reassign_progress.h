@@ -31,6 +31,7 @@ class ReassignmentProgress {
     std::map<ReplicaId, ReplicaLocation> locations;  // if the plan names log directories
     std::set<BrokerId> unresponsive;                 // their sizes are missing
     std::optional<int64_t> throttle;                 // the lowest rate of their brokers
+    std::map<int32_t, std::string> degraded;         // the causes, by broker
     Instant at{};
 
     const PartitionInfo* partition(const std::string& topic, int32_t index) const;

@@ -55,6 +55,19 @@ def test_a_leader_whose_writes_hang_is_replaced_and_comes_back(context):
     expect_kept(cluster, "t", records, intact=[1, 2, 3])
 
 
+def test_the_progress_of_a_move_names_the_disk_that_holds_it(context):
+    cluster = Cluster(context, ["moldau"] * 2, overrides=PROPERTIES)
+    leader, target = cluster.brokers.values()
+    disk = StalledDisk(target, target.data / "t-")
+    create(cluster.start(), "t", [1, 2], configs={"min.insync.replicas": "1"})
+    create(cluster, "t-moved", [1])
+    write_many(leader, "t")
+    with disk.stalled(), unanswered_write(leader):  # an idle broker notices the stall only at its next probe
+        moldau_json(leader, "reassign start t-moved --replication-factor 2")
+        wait_until(lambda: "broker 2: degraded, because its disk has not responded" in str(moldau_json(leader, "reassign progress")),
+                   30, "the cause")
+
+
 @pytest.mark.full
 def test_under_kafkas_controller_a_hung_broker_has_itself_fenced(context):
     cluster = Cluster(context, ["moldau"] * 2, "kafka", PROPERTIES)
