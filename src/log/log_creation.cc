@@ -11,15 +11,18 @@ namespace {
 
 constexpr size_t kSyncsOfACreation = 2;
 
-// Whether the directory has only what a crash leaves of make_first_files(): no record, and no byte of partition.metadata.
+std::string partition_metadata_in(const std::string& directory) {
+  return directory + "/" + std::string(kPartitionMetadataFile);
+}
+
+// Whether the directory has only what a crash leaves of make_first_files(): no record, and no partition.metadata.
 bool is_blank(io::FileSystem& files, const std::string& directory) {
   const std::string segment = offset_file_name(Offset(0), kLogSuffix), metadata(kPartitionMetadataFile);
   const auto entries = files.list(directory);
   return entries && std::ranges::all_of(*entries, [&](const io::DirectoryEntry& entry) {
-           if (entry.name != segment && entry.name != metadata) return entry.name == metadata + ".tmp";
+           if (entry.name != segment) return entry.name == metadata + ".tmp";
            const auto content = files.read_whole(directory + "/" + entry.name, 4096);
-           return content && (entry.name == segment ? content->empty()
-                                                    : content->find_first_not_of('\0') == std::string::npos);
+           return content && content->empty();
          });
 }
 
@@ -45,7 +48,13 @@ std::vector<Result<std::unique_ptr<Log>>> LogDirectory::create(std::vector<NewLo
     else if (const io::IoStatus made = make_first_files(logs[index], syncs); !made)
       give_up(index, made.error());
   });
-  if (durable && !syncs.is_shared()) durable = files_.sync_dir(root_);
+  // Kafka and earlier releases do not start with an empty partition.metadata, so it gets its name only once its content is durable.
+  const auto name_metadata = [&](size_t index) {
+    if (!created[index]) return;
+    const io::IoStatus named = syncs.end_replace(partition_metadata_in(path_of(logs[index].name())));
+    if (!named) give_up(index, named.error());
+  };
+  if (durable) durable = syncs.is_shared() ? syncs.run(logs.size(), name_metadata) : files_.sync_dir(root_);
   (void)syncs.run(logs.size(), [&](size_t index) {  // these calls add no sync
     if (!created[index]) return;
     if (durable)
@@ -74,10 +83,8 @@ io::IoStatus LogDirectory::make_first_files(const NewLog& log, io::SyncGroup& sy
   const std::string directory = path_of(log.name());
   TRY(files_.create_directories(directory));
   TRY(files_.open(directory + "/" + offset_file_name(Offset(0), kLogSuffix), io::OpenMode::kCreate));
-  // Both steps are in one run. So a power loss may leave the file empty: see remove_interrupted_creations().
-  const std::string metadata = directory + "/" + std::string(kPartitionMetadataFile);
-  TRY(syncs.begin_replace(metadata, as_bytes(format_partition_metadata(log.topic_id))));
-  return syncs.end_replace(metadata);
+  return syncs.begin_replace(partition_metadata_in(directory),
+                             as_bytes(format_partition_metadata(log.topic_id)));
 }
 
 Result<std::unique_ptr<Log>> LogDirectory::open_new(NewLog log) {
@@ -97,7 +104,7 @@ std::unexpected<Error> LogDirectory::not_created(const NewLog& log, const io::Io
   return std::unexpected(error_of("create " + log.name(), error));
 }
 
-// A crash may leave hundreds of new directories without a readable topic id. None of them has taken a record, so they are created again.
+// A crash may leave hundreds of new directories without a topic id. None of them has taken a record, so they are created again.
 void LogDirectory::remove_interrupted_creations() {
   const size_t removed = std::erase_if(found_, [&](const FoundLog& log) {
     const bool may_be_new =

@@ -85,7 +85,7 @@ TEST_P(SharedSyncs, AThousandLogsStayCheap) {
   open();
   Logs logs;
   const auto created = costs_of([&] { logs = create(1000); });
-  EXPECT_EQ(created.first, is_shared() ? 1 : 2001);
+  EXPECT_EQ(created.first, is_shared() ? 2 : 2001);
   EXPECT_LE(created.second, 20'000);
   append_to_each(logs, 0);
   const auto closed = costs_of([&] { ASSERT_TRUE(close(std::move(logs))); });
@@ -117,6 +117,8 @@ TEST_P(SharedSyncs, APowerLossDuringACreationLeavesEmptyLogsOrNone) {
   open();
   after_each_power_loss([&] { create(2); },
                         [&] {
+                          const auto metadata = disk_->read_whole("/data/t-0/partition.metadata");
+                          EXPECT_TRUE(!metadata || parse_partition_metadata(*metadata)) << "Kafka refuses it";
                           for (const auto& log : load()) EXPECT_FALSE(log->damage().any());
                         });
 }
