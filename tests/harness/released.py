@@ -7,7 +7,7 @@ import subprocess
 from user_cache import install_once
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-COMMITS = {"0.1": "864979a", "0.2": "747cadc", "0.3": "5892208", "0.4": "e0d92c8"}
+COMMITS = {"0.1": "864979a", "0.2": "747cadc", "0.3": "5892208", "0.4": "e0d92c8", "0.5": "90cff96c"}
 # For a cluster that 0.1 can join.
 FORMAT_ARGUMENTS = tuple(word for name in ("group", "share", "streams", "transaction") for word in ("--feature", f"{name}.version=0"))
 

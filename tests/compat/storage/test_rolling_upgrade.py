@@ -35,7 +35,7 @@ def roll_there_and_back(cluster, release, topics):
     wait_until(lambda: moldau(node, "cluster", "health", check=False).returncode == 0, PATIENCE_S, "a healthy cluster")
 
 
-@pytest.mark.parametrize("release", ["0.2", "0.3", "0.4"])
+@pytest.mark.parametrize("release", ["0.2", "0.3", "0.4", "0.5"])
 def test_clients_lose_nothing_during_an_upgrade(context, release):
     cluster = released_cluster(context, release, {"min.insync.replicas": "2"})
     create(cluster, "t", [1, 2, 3])
@@ -44,7 +44,7 @@ def test_clients_lose_nothing_during_an_upgrade(context, release):
             traffic.goes_on()
 
 
-@pytest.mark.parametrize("release", ["0.3", "0.4"])
+@pytest.mark.parametrize("release", ["0.3", "0.4", "0.5"])
 def test_each_kind_of_topic_stays_whole_during_an_upgrade(context, release):
     store = tier_properties(3) | {"rsm.config.storage.root": str(bucket(context))}
     cluster = released_cluster(context, release, PROPERTIES | store)
