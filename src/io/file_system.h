@@ -110,6 +110,12 @@ class Volume {
   virtual IoStatus sync() = 0;
 };
 
+// When many syncs become one sync of their volume.
+enum class Sharing : uint8_t {
+  kIfCheaper,  // not if the volume has much else to write
+  kAlways,
+};
+
 class KeptMemory;
 
 class FileSystem {
@@ -136,7 +142,9 @@ class FileSystem {
   // Fails, once, if the kernel knows of a failed write-back that no sync has reported. Writes nothing.
   virtual IoStatus check_write_back(const std::string& path) = 0;
   // The directory's volume. Null if `syncs` single syncs are likely to be quicker, or if its sync might hide an error.
-  virtual std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs) = 0;
+  virtual std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs,
+                                              Sharing sharing) = 0;
+  virtual size_t min_shared_syncs() const = 0;  // fewer get no volume
   // `wanted`, or 1 for a simulated disk.
   virtual size_t usable_threads(size_t wanted) const { return wanted; }
 

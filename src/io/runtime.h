@@ -2,6 +2,7 @@
 // driver from a connection down to the log takes its parts from here and can't tell which it is.
 #pragma once
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -44,6 +45,11 @@ class Runtime {
   // Where work for one disk waits. A runtime may keep these apart, so that a stalled disk holds up no other.
   virtual BlockingPool& metadata_pool() { return pool(); }
   virtual BlockingPool& directory_pool(std::string_view /*log_directory*/) { return pool(); }
+  // For the syncs of one disk that acknowledgements wait for. The disk serves them together, so it has a thread for each.
+  static constexpr int kSyncThreads = 65;
+  virtual BlockingPool& sync_pool(std::string_view log_directory) {
+    return directory_pool(std::string(log_directory) + "/");
+  }
   // For the file calls and checksums of tiered storage, and for a directory that serves as its store.
   virtual BlockingPool& tier_pool() { return pool(); }
   virtual BlockingPool& store_pool() { return pool(); }

@@ -17,8 +17,9 @@ class SyncGroup {
   // Each call syncs at once, and needs no run().
   explicit SyncGroup(FileSystem& files) : files_(files) {}
   // For about `syncs` syncs of files in `directory`.
-  SyncGroup(FileSystem& files, const std::string& directory, size_t syncs)
-      : files_(files), volume_(files.open_volume(directory, syncs)) {}
+  SyncGroup(FileSystem& files, const std::string& directory, size_t syncs,
+            Sharing sharing = Sharing::kIfCheaper)
+      : files_(files), volume_(files.open_volume(directory, syncs, sharing)) {}
 
   bool is_shared() const { return volume_ != nullptr; }
   // False for a directory that is linked to another volume.

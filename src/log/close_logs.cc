@@ -4,7 +4,7 @@
 #include <span>
 #include <utility>
 
-#include "io/sync_group.h"
+#include "io/grouped_work.h"
 
 namespace moldau {
 namespace {
@@ -15,24 +15,7 @@ constexpr size_t kClosedTogether =
 struct ClosingLog {
   std::unique_ptr<Log> log;
   std::unique_ptr<FlushWork> work;
-  bool syncs_alone = false;
 };
-
-void run_flushes(io::FileSystem& files, const std::string& root, std::span<ClosingLog> logs) {
-  size_t needed = 0;
-  for (const ClosingLog& each : logs) needed += each.work->syncs();
-  io::SyncGroup group(files, root, needed), alone(files);
-  for (const FlushWork::Step step : FlushWork::kSteps) {
-    const io::IoStatus synced = group.run(logs.size(), [&](size_t index) {
-      ClosingLog& each = logs[index];
-      if (step == FlushWork::kSteps.front()) each.syncs_alone = !group.covers(each.log->directory());
-      each.work->run_step(step, each.syncs_alone ? alone : group);
-    });
-    if (synced) continue;
-    for (const ClosingLog& each : logs) each.work->on_sync_failed(synced.error());
-    return;
-  }
-}
 
 }  // namespace
 
@@ -51,7 +34,10 @@ Status close_logs(io::FileSystem& files, const std::string& root, std::vector<st
       else
         note(std::unexpected(std::move(work).error()));
     }
-    run_flushes(files, root, closing);
+    std::vector<io::GroupedWork*> works;
+    works.reserve(closing.size());
+    for (const ClosingLog& each : closing) works.push_back(each.work.get());
+    io::run_together(files, root, works, io::Sharing::kIfCheaper);
     for (ClosingLog& each : closing) note(each.log->flusher().complete_close(std::move(each.work)));
     on_closed(count);
   }

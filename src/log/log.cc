@@ -85,8 +85,7 @@ Status Log::close(WallMs) {
 void Log::on_renamed(const std::string& directory) {
   parts_.files.set_directory(directory);
   parts_.manifest->set_directory(directory);
-  parts_.durable.journal = {
-      .next = {}, .end = parts_.durable.journal.end, .held = {}};  // a copy is synced, and has no mark
+  parts_.durable.journal = {.end = parts_.durable.journal.end};  // a copy is synced, and has no mark
   parts_.segments.next_layout();  // cold reads that are under way use the old paths
   parts_.segments.close_files();
 }

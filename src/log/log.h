@@ -37,6 +37,7 @@
 #include "log/retention/segment_retention.h"
 #include "log/write/log_appender.h"
 #include "log/write/log_flusher.h"
+#include "log/write/log_syncer.h"
 #include "log/write/log_truncator.h"
 
 namespace moldau {
@@ -108,10 +109,10 @@ class Log {
   bool is_remote(Offset offset) const { return parts_.segments.is_remote(offset); }
   Offset log_end() const { return parts_.segments.end(); }
   Offset recovery_point() const { return parts_.durable.recovery_point; }
-  // Offsets that neither a flush nor the journal has made durable.
+  // Offsets that neither a flush nor a sync has made durable.
   int64_t unflushed() const { return parts_.unflushed(); }
   // Records below it survive a power loss. Beyond the recovery point if a flush has synced them and then found no space
-  // for indexes or epochs, which recovery rebuilds, or if they are in the journal.
+  // for indexes or epochs, which recovery rebuilds, or after a sync.
   Offset synced_end() const {
     return std::max({parts_.durable.recovery_point, parts_.durable.synced_end, parts_.durable.journal.end});
   }
@@ -256,6 +257,7 @@ class Log {
   LogParts& parts() { return parts_; }
   const LogParts& parts() const { return parts_; }
   LogFlusher& flusher() { return flusher_; }
+  LogSyncer syncer() { return LogSyncer(parts_); }
 
  private:
   Log(io::FileSystem& files, io::Logger& logger, const LogOpen& how);

@@ -34,11 +34,6 @@ constexpr auto kQuantiles = std::to_array<Quantile>(
     {{0.5, "0.50"}, {0.75, "0.75"}, {0.95, "0.95"}, {0.98, "0.98"}, {0.99, "0.99"}, {0.999, "0.999"}});
 
 constexpr double kMicro = 1e-6;
-constexpr int64_t kLatencyBucketsUs[] = {500,       1'000,     2'500,     5'000,     10'000,
-                                         25'000,    50'000,    100'000,   250'000,   500'000,
-                                         1'000'000, 2'500'000, 5'000'000, 10'000'000};
-constexpr std::string_view kLatencyBuckets[] = {"0.0005", "0.001", "0.0025", "0.005", "0.01", "0.025", "0.05",
-                                                "0.1",    "0.25",  "0.5",    "1",     "2.5",  "5",     "10"};
 
 std::string_view request_label(int16_t key) {
   if (key == RequestMetrics::kConsumerFetch) return "FetchConsumer";
@@ -87,18 +82,8 @@ void write_requests(PrometheusText& out, const RequestWindow& requests) {
   write_request_times(out, requests);
   out.family("moldau_request_duration_seconds", "histogram",
              "time from a request's arrival to the last byte of its response");
-  for (const auto& [key, api] : requests.total()) {
-    for (size_t i = 0; i < std::size(kLatencyBuckets); ++i)
-      out.sample("_bucket")
-          .label("request", request_label(key))
-          .label("le", kLatencyBuckets[i])
-          .value(api.total_time.count_up_to(static_cast<uint64_t>(kLatencyBucketsUs[i])));
-    out.sample("_bucket").label("request", request_label(key)).label("le", "+Inf").value(api.requests());
-    out.sample("_sum")
-        .label("request", request_label(key))
-        .value(static_cast<double>(api.total_time.sum_us()) * kMicro);
-    out.sample("_count").label("request", request_label(key)).value(api.requests());
-  }
+  for (const auto& [key, api] : requests.total())
+    out.durations(api.total_time, {{"request", request_label(key)}});
 }
 
 }  // namespace moldau::metrics

@@ -73,6 +73,7 @@ struct FetchPart {
   Offset log_start{-1};        // of a follower's log
   Offset cleaned_offset{-1};   // a follower has compacted its log below it; -1: not reported
   Offset defended_offset{-1};  // a follower has refused to truncate below it; -1: it has not
+  Offset synced_offset{-1};    // a follower acknowledges only the records below it; -1: all below `offset`
   bool operator==(const FetchPart&) const = default;
 };
 

@@ -71,6 +71,7 @@ void Follower::on_log(LeaderEpoch epoch, const LogPosition& position, ErrorCode 
     case ErrorCode::kNone:
       state_ = State::kFetching;
       position_ = position;
+      synced_ = position.durable ? position.end : std::min(synced_, position.end);
       probing_ = probing_ && !std::exchange(truncating_, false);
       return;
     case ErrorCode::kNotLeaderOrFollower: state_ = State::kStopped; return;

@@ -12,6 +12,7 @@
 //   busy      the log is in line                              fetching from its end
 //   busy      damaged records, a full disk                    fetching, after the back-off
 //   busy      the log follows somebody else by now            stopped
+//   any       a sync has ended                                the same: the next fetch acknowledges more
 //   any       start (a new leader epoch)                      fetching
 //   any       start, with a log that isn't durable yet        busy: flush, then tell on_log
 //
@@ -19,6 +20,7 @@
 //   F1  what was fetched from another place or in another leader epoch than the present ones changes nothing
 //   F2  the log is cut only where it diverges from the leader's, or lies beyond its end; not to a high watermark (KIP-101), except
 //       for NoTailAfterAbsence in assignment_continuity.h
+//   F3  a fetch acknowledges only what is durable, as far as flush.messages demands it
 //
 // A log of message formats 0 and 1 has records but no leader epoch, so its fetches could not find a divergence. Its first
 // fetch in each leader epoch claims epoch 0. The leader then reports where its own records before the first later epoch end.
@@ -44,9 +46,10 @@ struct LogPosition {
   Offset end;
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last record; -1: the log knows no epoch
   Offset start{0};
-  bool durable = true;  // as far as flush.messages demands it
-  Offset cleaned{-1};   // the log is compacted below it; -1: not reported
-  Offset defended{-1};  // it has refused to truncate below it; -1: it has not
+  bool durable = true;      // as far as flush.messages demands it
+  Offset cleaned{-1};       // the log is compacted below it; -1: not reported
+  Offset defended{-1};      // it has refused to truncate below it; -1: it has not
+  bool is_syncing = false;  // it is not durable, and a sync is under way
   bool operator==(const LogPosition&) const = default;
 };
 
@@ -58,6 +61,7 @@ class Follower {
   Follower(LeaderEpoch epoch, LogPosition position)
       : epoch_(epoch),
         position_(position),
+        synced_(position.durable ? position.end : Offset(0)),
         state_(position.durable ? State::kFetching : State::kBusy),
         probing_(position.last_epoch == kNoLeaderEpoch && position.end > position.start) {}
 
@@ -70,6 +74,16 @@ class Follower {
 
   // A new leader epoch. What is under way for the former one is void. With the same epoch nothing changes.
   void start(LeaderEpoch epoch, LogPosition position);
+
+  // The records below `end` are durable. The report may come before on_log() of their append, but not after that of a later truncation.
+  void on_synced(LeaderEpoch epoch, Offset end) {
+    if (epoch == epoch_) synced_ = std::max(synced_, end);
+  }
+  // F3: where the acknowledged records end, if that is before the end of the log.
+  std::optional<Offset> synced_end() const {
+    return synced_ < position_.end ? std::optional(synced_) : std::nullopt;
+  }
+  bool awaits_sync() const { return position_.is_syncing && synced_end() && state_ != State::kStopped; }
 
   // The log start offset that the leader may be told has risen, between two appends.
   void set_log_start(Offset start) { position_.start = start; }
@@ -98,6 +112,7 @@ class Follower {
 
   LeaderEpoch epoch_;
   LogPosition position_;
+  Offset synced_;
   State state_;
   bool probing_;             // the log has no leader epoch, and the leader has not yet checked its end
   bool truncating_ = false;  // the last response reported a divergence

@@ -14,7 +14,8 @@ struct FollowerState {
 
   BrokerId id;
   std::optional<BrokerEpoch> broker_epoch = std::nullopt;  // nullopt: it has not fetched yet
-  Offset log_end{-1};
+  Offset log_end{-1};                                      // as far as it has acknowledged
+  Offset fetched_end{-1};                                  // beyond log_end while it syncs
   Offset log_start{-1};
   Offset leader_end_at_fetch{-1};  // the greatest that the leader had when it fetched
   Instant last_fetch = kNever;
@@ -27,6 +28,12 @@ struct FollowerState {
   // the same records a second time.
   Instant unfit_at = kNever;
   int64_t refusals = 0;  // since the ISR last changed
+  // It has fetched all that the leader had at that moment, and is caught up to it once it acknowledges this offset.
+  struct Unsynced {
+    Offset end;
+    Instant moment;
+  };
+  std::optional<Unsynced> unsynced = std::nullopt;
 
   bool has_fetched_after(Instant since) const { return std::max(last_fetch, last_caught_up) > since; }
 
@@ -43,14 +50,23 @@ struct FollowerState {
     return *broker_epoch == BrokerEpoch(-1) || *broker_epoch == broker->epoch;
   }
 
-  void on_fetch(Offset offset, Offset start, BrokerEpoch epoch, Offset leader_end, Instant now) {
-    if (offset >= leader_end)
-      last_caught_up = std::max(last_caught_up, now);
-    else if (offset >= leader_end_at_fetch)
-      last_caught_up = std::max(last_caught_up, last_fetch);
-    if (offset > std::max(log_end, start)) last_progress = now;  // an empty log has only moved to a new start
-    if (offset == log_end && offset < leader_end_at_fetch) unfit_at = now;
-    log_end = offset;
+  void on_fetch(Offset offset, Offset acknowledged, Offset start, BrokerEpoch epoch, Offset leader_end,
+                Instant now) {
+    const auto settle = [&] {
+      if (!unsynced || acknowledged < unsynced->end) return;
+      last_caught_up = std::max(last_caught_up, unsynced->moment);
+      unsynced.reset();
+    };
+    if (offset < fetched_end) unsynced.reset();
+    settle();
+    if (!unsynced && offset >= std::min(leader_end, leader_end_at_fetch))
+      unsynced = {offset, offset >= leader_end ? now : last_fetch};
+    settle();
+    if (acknowledged > std::max(log_end, start))
+      last_progress = now;  // an empty log has only moved to a new start
+    if (offset == fetched_end && offset < leader_end_at_fetch) unfit_at = now;
+    log_end = acknowledged;
+    fetched_end = offset;
     log_start = start;
     leader_end_at_fetch = std::max(leader_end_at_fetch, leader_end);
     last_fetch = now;
@@ -61,6 +77,7 @@ struct FollowerState {
   // The leader was elected again. A follower that isn't in the ISR can't hold the high watermark up before it fetches.
   void on_new_epoch(Offset leader_end, bool in_sync, Instant now) {
     verified = false;
+    unsynced.reset();
     leader_end_at_fetch = leader_end;
     last_fetch = last_caught_up = in_sync ? now : kNever;
   }

@@ -30,6 +30,30 @@ TEST(Follower, FetchesOnFromWhereItHasAppended) {
   EXPECT_EQ(it.position(), at(15, e3));
 }
 
+TEST(Follower, AcknowledgesOnlyWhatIsSynced) {
+  Follower it(e3, at(10));
+  const auto append = [&](int64_t from, int64_t to) {
+    ASSERT_EQ(it.on_answer(answer(e3, from), kAnsweredAt, kBackoff), FollowerStep::kAppend);
+    it.on_log(e3, {.end = Offset(to), .durable = false, .is_syncing = true}, ErrorCode::kNone, kAnsweredAt,
+              kBackoff);
+  };
+  append(10, 15);
+  append(15, 20);
+  it.on_synced(e2, Offset(20));
+  EXPECT_EQ(it.synced_end(), Offset(10));
+  it.on_synced(e3, Offset(15));
+  EXPECT_EQ(it.synced_end(), Offset(15));
+  EXPECT_TRUE(it.awaits_sync());
+
+  ASSERT_EQ(it.on_answer(answer(e3, 20, ErrorCode::kNone, true), kAnsweredAt, kBackoff),
+            FollowerStep::kTruncate);
+  it.on_log(e3, at(12), ErrorCode::kNone, kAnsweredAt, kBackoff);
+  append(12, 18);
+  EXPECT_EQ(it.synced_end(), Offset(12));
+  it.on_synced(e3, Offset(18));
+  EXPECT_FALSE(it.awaits_sync());
+}
+
 TEST(Follower, AnswersToOtherQuestionsChangeNothing) {
   Follower it(e3, at(10));
   EXPECT_EQ(it.on_answer(answer(e2, 10), kAnsweredAt, kBackoff), FollowerStep::kNone);

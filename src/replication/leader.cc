@@ -229,7 +229,8 @@ Leader::FetchEffect Leader::on_fetch(const Fetch& fetch, Offset leader_end, Inst
       return effect;
     }
   }
-  follower->on_fetch(fetch.offset, fetch.log_start, fetch.broker_epoch, leader_end, now);
+  const Offset acknowledged = fetch.synced < Offset(0) ? fetch.offset : std::min(fetch.synced, fetch.offset);
+  follower->on_fetch(fetch.offset, acknowledged, fetch.log_start, fetch.broker_epoch, leader_end, now);
   const bool joins = !pending_ && !in_isr(follower->id) && follower->log_end >= high_watermark_ &&
                      (follower->log_end >= epoch_start_ || is_planted(PlantedBug::kJoinBeforeEpochStart)) &&
                      may_join(*follower) && joins_by_plain_proposal(now);  // H3

@@ -116,6 +116,7 @@ class Leader {
     BrokerEpoch broker_epoch{-1};  // -1: it doesn't say
     Offset offset;                 // its log end
     Offset log_start{-1};
+    Offset synced{-1};  // it acknowledges only the records below it; -1: all
   };
   bool knows(BrokerId replica) const { return find(replica) != nullptr; }
   struct FetchEffect {

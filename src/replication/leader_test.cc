@@ -41,6 +41,19 @@ TEST(Leader, CommitsOnlyWhatItHasSyncedItself) {
   EXPECT_EQ(it.high_watermark(), Offset(14));
 }
 
+TEST(Leader, AFollowerThatSyncsLateStaysInSyncAndOneThatNeverDoesLeaves) {
+  Leader it = leader({b1, b2, b3}, {b1, b2, b3}, 10, 10);
+  Instant now = kNow;
+  for (int64_t end = 11; end < 60; ++end) {
+    now += std::chrono::seconds(1);
+    it.on_append(Offset(end), now);
+    it.on_fetch({.replica = b2, .offset = Offset(end), .synced = Offset(end - 3)}, Offset(end), now);
+    it.on_fetch({.replica = b3, .offset = Offset(end), .synced = Offset(10)}, Offset(end), now);
+  }
+  EXPECT_EQ(it.high_watermark(), Offset(10));
+  EXPECT_EQ(it.shrink(now).value_or(IsrChange()).isr, (std::vector<IsrMember>{{b1}, {b2}}));
+}
+
 TEST(Leader, AHighWatermarkAboveTheLogIsCutToItsEnd) {
   EXPECT_EQ(leader({b1, b2}, {b1, b2}, 50, 10).high_watermark(), Offset(10));
 }

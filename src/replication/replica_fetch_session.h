@@ -24,6 +24,7 @@ struct FetchPoint {  // what a request says of a partition
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
   Offset cleaned{-1};
   Offset defended{-1};
+  Offset synced{-1};
   bool operator==(const FetchPoint&) const = default;
 };
 

@@ -130,8 +130,8 @@ void BrokerSide::build_partitions() {
                                                    missing, std::move(parts_.storage.witness));
   for (size_t i = 0; i < directories_->roots(); ++i) {
     directories_->set_id(i, directory_id(i));
-    directories_->journals().add(runtime_, directories_->root(i).root(),
-                                 options_.integer("moldau.journal.bytes"));
+    directories_->syncs().add(runtime_, directories_->root(i).root(),
+                              options_.integer("moldau.journal.bytes"));
   }
   strays_ = std::make_unique<StrayLogs>(home_, *directories_);
   std::vector<std::unique_ptr<PartitionLane>> lanes;
@@ -182,7 +182,7 @@ void BrokerSide::build_partitions() {
     host.directory_pool = [&runtime = runtime_](std::string_view directory) -> io::BlockingPool& {
       return runtime.directory_pool(directory);
     };
-    host.journal_of = [this](std::string_view directory) { return directories_->journals().of(directory); };
+    host.syncs_of = [this](std::string_view directory) { return directories_->syncs().of(directory); };
     host.on_broken = [this](const TopicPartition& id, const Error& error) {
       home_.post([this, id, error] { assignment_->on_broken(id, error); });
     };
@@ -467,7 +467,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));
     directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));
   }
-  if (!change.delta->brokers.empty()) directories_->journals().apply(*change.image);
+  if (!change.delta->brokers.empty()) directories_->syncs().apply(*change.image);
   if (DiskStalls& stalls = parts_.disks.stalls();
       stalls.longest() > Duration(0) && ends_a_leadership(change, options_.node_id))
     stalls.on_leaders_moved();

@@ -491,7 +491,7 @@ void Node::Core::add_metrics() {
   }
   metrics::add_replica_metrics(metrics_, replicas);
   metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
-  if (broker_) broker_->directories().journals().add_metrics(metrics_);
+  if (broker_) broker_->directories().syncs().add_metrics(metrics_);
   if (broker_) broker_->mirrors().add_metrics(metrics_);
   if (broker_) broker_->shares().add_metrics(metrics_);
   if (broker_) services_->share_delivery->add_metrics(metrics_);

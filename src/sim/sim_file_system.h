@@ -57,7 +57,9 @@ class SimFileSystem final : public io::FileSystem {
   io::IoResult<std::string> identity(const std::string& path) override;
   io::IoStatus check_write_back(const std::string& path) override;
   // The volume is that directory alone, so its sync makes as little durable as it may.
-  std::unique_ptr<io::Volume> open_volume(const std::string& directory, size_t syncs) override;
+  std::unique_ptr<io::Volume> open_volume(const std::string& directory, size_t syncs,
+                                          io::Sharing sharing) override;
+  size_t min_shared_syncs() const override { return options_.volume_percent > 0 ? 1 : SIZE_MAX; }
   size_t usable_threads(size_t /*wanted*/) const override { return 1; }
 
   // The source of modification times. Without one they are 0.

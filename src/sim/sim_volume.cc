@@ -34,7 +34,8 @@ class SimVolume final : public io::Volume {
   int64_t seen_failures_;
 };
 
-std::unique_ptr<io::Volume> SimFileSystem::open_volume(const std::string& directory, size_t syncs) {
+std::unique_ptr<io::Volume> SimFileSystem::open_volume(const std::string& directory, size_t syncs,
+                                                       io::Sharing /*sharing*/) {
   if (syncs == 0 || options_.volume_percent == 0 ||
       !cold_prng_.chance(static_cast<uint64_t>(options_.volume_percent)))
     return nullptr;

@@ -90,7 +90,8 @@ void put_positions(const FetchRequest& request, TopicNames& names, FetchSession&
                         .last_fetched_epoch = epoch_given(p.last_fetched_epoch),
                         .log_start = Offset(p.log_start_offset),
                         .cleaned_offset = Offset(p.cleaned_offset),
-                        .defended_offset = Offset(p.defended_offset)});
+                        .defended_offset = Offset(p.defended_offset),
+                        .synced_offset = Offset(p.synced_offset)});
     }
   }
 }
@@ -379,6 +380,7 @@ void answer(Fetch& fetch) {
   if (answer_throttled(fetch)) return;
   count(fetch);
   FetchResponse response;
+  response.takes_synced_offsets = is_from_replica(fetch.request);
   std::vector<io::FileRange> ranges;
   std::vector<FetchPosition*> changed;
   if (fetch.incremental) changed = changed_positions(fetch);

@@ -6,6 +6,8 @@
 #include "base/escape.h"
 #include "base/utf8.h"
 
+#include "base/metrics/histogram.h"
+
 namespace moldau::metrics {
 namespace {
 
@@ -96,6 +98,23 @@ void PrometheusText::Sample::value(double v) {
   else
     append_number(out_, v);
   out_ += '\n';
+}
+
+void PrometheusText::durations(const Histogram& histogram, Labels labels) {
+  constexpr std::pair<uint64_t, std::string_view> kBuckets[] = {
+      {500, "0.0005"},   {1'000, "0.001"},   {2'500, "0.0025"}, {5'000, "0.005"},  {10'000, "0.01"},
+      {25'000, "0.025"}, {50'000, "0.05"},   {100'000, "0.1"},  {250'000, "0.25"}, {500'000, "0.5"},
+      {1'000'000, "1"},  {2'500'000, "2.5"}, {5'000'000, "5"},  {10'000'000, "10"}};
+  const auto labelled = [&](std::string_view suffix) {
+    Sample begun = sample(suffix);
+    for (const auto& [name, value] : labels) begun.label(name, value);
+    return begun;
+  };
+  for (const auto& [end_us, text] : kBuckets)
+    labelled("_bucket").label("le", text).value(histogram.count_up_to(end_us));
+  labelled("_bucket").label("le", "+Inf").value(histogram.count());
+  labelled("_sum").value(static_cast<double>(histogram.sum_us()) * 1e-6);
+  labelled("_count").value(histogram.count());
 }
 
 }  // namespace moldau::metrics

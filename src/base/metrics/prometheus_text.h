@@ -5,10 +5,14 @@
 //   out.sample().label("topic", "orders").value(17);
 #pragma once
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace moldau::metrics {
+
+class Histogram;
 
 // Prometheus rejects a whole page that is not UTF-8, so label() escapes such a value with this. Two values may become equal.
 std::string as_utf8_label(std::string_view value);
@@ -40,6 +44,9 @@ class PrometheusText {
   };
   // `suffix`: _sum, _count or _bucket of the family.
   Sample sample(std::string_view suffix = {});
+  // The samples of a histogram family, in seconds.
+  using Labels = std::initializer_list<std::pair<std::string_view, std::string_view>>;
+  void durations(const Histogram& histogram, Labels labels);
   // With labels that were written before, as `{topic="orders",partition="5"}`: for those that many families share.
   void sample_of(std::string_view labels, int64_t value);
 

@@ -24,7 +24,8 @@ class PosixFileSystem final : public FileSystem {
   IoResult<std::shared_ptr<KeptMemory>> kept_memory(const std::string& directory) override;
   IoResult<std::string> identity(const std::string& path) override;
   IoStatus check_write_back(const std::string& path) override;
-  std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs) override;
+  std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs, Sharing sharing) override;
+  size_t min_shared_syncs() const override { return 64; }
 
  private:
   HeldDirectories held_;

@@ -88,13 +88,10 @@ class ReactorRuntime final : public PosixRuntime {
   BlockingPool& pool() override { return pool_; }
   BlockingPool& metadata_pool() override { return metadata_pool_; }
   BlockingPool& directory_pool(std::string_view log_directory) override {
-    const std::lock_guard lock(pools_mutex_);
-    if (const auto known = directory_pools_.find(log_directory); known != directory_pools_.end())
-      return known->second;
-    if (finished_) return pool_;  // which drops the work
-    const std::string name = "disk" + std::to_string(directory_pools_.size());
-    return directory_pools_.try_emplace(std::string(log_directory), name, options_.pool_threads)
-        .first->second;
+    return pool_for(log_directory, "disk", options_.pool_threads);
+  }
+  BlockingPool& sync_pool(std::string_view log_directory) override {
+    return pool_for(std::string(log_directory) + "/", "sync", kSyncThreads);
   }
   BlockingPool& tier_pool() override { return tier_pool_; }
   BlockingPool& store_pool() override { return store_pool_; }
@@ -102,6 +99,13 @@ class ReactorRuntime final : public PosixRuntime {
   OutputQueue& output() override { return logger_.output(); }
 
  private:
+  BlockingPool& pool_for(std::string_view key, const char* kind, int threads) {
+    const std::lock_guard lock(pools_mutex_);
+    if (const auto known = directory_pools_.find(key); known != directory_pools_.end()) return known->second;
+    if (finished_) return pool_;  // which drops the work
+    const std::string name = kind + std::to_string(directory_pools_.size());
+    return directory_pools_.try_emplace(std::string(key), name, threads).first->second;
+  }
   PosixLane* add_lane() {
     return lanes_.emplace_back(std::make_unique<PosixLane>(static_cast<int>(lanes_.size()), clock_)).get();
   }

@@ -18,7 +18,6 @@
 namespace moldau::io {
 namespace {
 
-constexpr size_t kMinSharedSyncs = 64;
 constexpr int64_t kKibPerSync =
     64;  // a disk writes about so much in the time that one of several concurrent syncs adds
 
@@ -72,9 +71,11 @@ std::optional<int64_t> dirty_kib(FileSystem& files) {
 
 }  // namespace
 
-std::unique_ptr<Volume> PosixFileSystem::open_volume(const std::string& directory, size_t syncs) {
+std::unique_ptr<Volume> PosixFileSystem::open_volume(const std::string& directory, size_t syncs,
+                                                     Sharing sharing) {
+  if (syncs < min_shared_syncs()) return nullptr;
   // On a busy broker, syncfs would first write gigabytes of other logs' records.
-  if (syncs < kMinSharedSyncs ||
+  if (sharing == Sharing::kIfCheaper &&
       dirty_kib(*this).value_or(INT64_MAX) > static_cast<int64_t>(syncs) * kKibPerSync)
     return nullptr;
   Descriptor descriptor(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));

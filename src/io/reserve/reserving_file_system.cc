@@ -52,6 +52,7 @@ class ReservingFile final : public File {
   IoResult<size_t> read_uncached(int64_t position, MutableBytes into) const override {
     return inner_->read_uncached(position, into);
   }
+  void allocate(int64_t position, int64_t length) override { inner_->allocate(position, length); }
   IoStatus truncate(int64_t size) override {
     allocated_to_ = 0;
     return inner_->truncate(size);

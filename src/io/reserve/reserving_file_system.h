@@ -55,9 +55,10 @@ class ReservingFileSystem final : public FileSystem {
   }
   IoResult<std::string> identity(const std::string& path) override { return inner_.identity(path); }
   IoStatus check_write_back(const std::string& path) override { return inner_.check_write_back(path); }
-  std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs) override {
-    return inner_.open_volume(directory, syncs);
+  std::unique_ptr<Volume> open_volume(const std::string& directory, size_t syncs, Sharing sharing) override {
+    return inner_.open_volume(directory, syncs, sharing);
   }
+  size_t min_shared_syncs() const override { return inner_.min_shared_syncs(); }
   size_t usable_threads(size_t wanted) const override { return inner_.usable_threads(wanted); }
 
  private:

@@ -28,6 +28,7 @@ class ReservingRuntime final : public Runtime {
   BlockingPool& directory_pool(std::string_view log_directory) override {
     return inner_.directory_pool(log_directory);
   }
+  BlockingPool& sync_pool(std::string_view log_directory) override { return inner_.sync_pool(log_directory); }
   BlockingPool& tier_pool() override { return inner_.tier_pool(); }
   BlockingPool& store_pool() override { return inner_.store_pool(); }
   Logger& logger() override { return inner_.logger(); }

@@ -105,8 +105,8 @@ std::unique_ptr<LogCleaning> LogCompactor::prepare_cleaning(const DirtySection& 
   Offset durable = log_.durable.recovery_point;
   if (!log_.producers.pending().empty())
     durable = std::min(durable, log_.producers.pending().front().offset - 1);
-  if (log_.durable.journal.marked())
-    durable = std::min(durable, log_.durable.journal.next.segment);  // MarkedBytesStay
+  if (log_.durable.journal.mark)
+    durable = std::min(durable, log_.durable.journal.mark.first_segment);  // MarkedBytesStay
   size_t count = 0;
   while (count + 1 < log_.segments.count() && log_.segments.end_of(count) <= std::min(section.end, durable) &&
          !log_.segments[count].growing)

@@ -12,7 +12,8 @@
 namespace moldau {
 namespace {
 
-constexpr uint32_t kJournalMagic = 0x4d4a4c31;  // "MJL1"
+constexpr uint32_t kJournalMagic = 0x4d4a4c32;         // "MJL2"
+constexpr uint32_t kFormat5JournalMagic = 0x4d4a4c31;  // "MJL1"
 constexpr uint64_t kJournalTokenRange = uint64_t{1} << 62;
 constexpr size_t kJournalHeaderBytes = 24;
 constexpr std::string_view kJournalMarkSuffix = ".journal.cleaned";
@@ -33,9 +34,12 @@ size_t in_journal_blocks(size_t bytes) {
 
 std::optional<JournalHeader> find_journal_header(Bytes file) {
   if (std::ssize(file) < kJournalBlockBytes) return std::nullopt;
-  for (const Bytes block : {file, file.last(kJournalBlockBytes)})
-    if (is_sealed_with_crc(block.first(kJournalHeaderBytes)) && load_be<uint32_t>(&block[4]) == kJournalMagic)
+  for (const Bytes block : {file, file.last(kJournalBlockBytes)}) {
+    const auto magic = load_be<uint32_t>(&block[4]);
+    if (is_sealed_with_crc(block.first(kJournalHeaderBytes)) &&
+        (magic == kJournalMagic || magic == kFormat5JournalMagic))
       return JournalHeader{load_be<uint64_t>(&block[8]), load_be<int64_t>(&block[16])};
+  }
   return std::nullopt;
 }
 
@@ -49,8 +53,9 @@ Bytes leading_journal_commit(Bytes bytes, uint64_t id) {
 
 bool add_journal_entries(Bytes bytes, JournalContent& content) {
   while (std::ssize(bytes) >= kJournalEntryOverhead) {
-    const JournalPlace place{JournalToken{load_be<int64_t>(bytes.data())},
-                             Offset(load_be<int64_t>(&bytes[8])), load_be<uint32_t>(&bytes[16])};
+    const auto token = load_be<int64_t>(bytes.data());
+    const JournalPlace place{JournalToken{token < 0 ? ~token : token}, Offset(load_be<int64_t>(&bytes[8])),
+                             load_be<uint32_t>(&bytes[16])};
     const auto length = load_be<uint32_t>(&bytes[20]);
     bytes = bytes.subspan(kJournalEntryOverhead);
     if (length > bytes.size() || place.segment.value < 0) return false;
@@ -84,13 +89,16 @@ bool is_token_of_journal(JournalToken token, uint64_t id) {
   return (static_cast<uint64_t>(token) - id) % kJournalTokenRange < kMaxTokens;
 }
 
-std::string journal_mark_name(JournalToken token) {
-  return offset_file_name(Offset(static_cast<int64_t>(token)), kJournalMarkSuffix);
+std::string journal_mark_name(const JournalMark& mark) {
+  return mark_file_name(static_cast<int64_t>(mark.token), {mark.first_segment.value}, kJournalMarkSuffix);
 }
 
-std::optional<JournalToken> parse_journal_mark_name(std::string_view name) {
+std::optional<JournalMark> parse_journal_mark_name(std::string_view name) {
   const auto number = name.ends_with(kJournalMarkSuffix) ? offset_of_file_name(name) : std::nullopt;
-  return number ? std::optional(JournalToken{number->value}) : std::nullopt;
+  if (!number) return std::nullopt;
+  JournalMark mark{JournalToken{number->value}};
+  (void)parse_mark_fields(name, {&mark.first_segment.value});  // a mark of format 5 has no segment
+  return mark;
 }
 
 std::string replayed_mark_name(JournalToken token, const ReplayedMark& mark) {
@@ -134,7 +142,7 @@ MutableBytes JournalCommitBuilder::space_for(int64_t length) const {
 void JournalCommitBuilder::add(const JournalPlace& place, int64_t length) {
   ASSERT(fits(length));
   uint8_t* entry = buffer_.data() + size_;
-  store_be(entry, static_cast<int64_t>(place.token));
+  store_be(entry, ~static_cast<int64_t>(place.token));
   store_be(entry + 8, place.segment.value);
   store_be(entry + 16, static_cast<uint32_t>(place.position));
   store_be(entry + 20, static_cast<uint32_t>(length));
@@ -170,7 +178,9 @@ JournalContent parse_journal(Bytes file) {
       content.damage = "an entry is invalid";
   }
   for (auto& [token, entries] : content.entries)
-    std::ranges::sort(entries, {}, [](const JournalEntry& entry) { return entry.place.position; });
+    std::ranges::sort(entries, {}, [](const JournalEntry& entry) {
+      return std::pair(entry.place.segment, entry.place.position);
+    });
   if (const auto missing = first_missing_commit(commits))
     content.damage = "commit " + std::to_string(*missing) + " is invalid or missing";
   if (!header) content.damage = "it has no valid header";

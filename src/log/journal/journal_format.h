@@ -3,7 +3,9 @@
 //   file     header block | first half | second half | copy of the header block
 //   header   crc32c | magic uint32 | id uint64 | file size int64
 //   commit   crc32c | length uint32 | id uint64 | sequence int64 | oldest needed sequence int64 | entries | zeros to a block's end
-//   entry    token int64 | segment base int64 | position uint32 | length uint32 | batches
+//   entry    ~token int64 | segment base int64 | position uint32 | length uint32 | batches
+//
+// Release 0.5 has another magic and plain tokens. It would write all entries of a token into one segment, so it must not find these.
 #pragma once
 #include <map>
 #include <optional>
@@ -25,14 +27,19 @@ inline constexpr int64_t kMaxJournalBytes = 1 << 30;
 inline constexpr int64_t kJournalCommitOverhead = 32;
 inline constexpr int64_t kJournalEntryOverhead = 24;
 
-// Ties entries to one segment of one log, for as long as the log's directory has the token's mark.
+// Ties entries to one log, for as long as the log's directory has the token's mark.
 enum class JournalToken : int64_t { kNone = 0 };
 JournalToken make_journal_token(uint64_t random);
 // A journal counts its tokens up from its id, so a mark names its journal.
 bool is_token_of_journal(JournalToken token, uint64_t id);
 // The mark is an empty file. Every release of Moldau and of Kafka deletes such a name when it loads the log.
-std::string journal_mark_name(JournalToken token);
-std::optional<JournalToken> parse_journal_mark_name(std::string_view name);
+struct JournalMark {
+  JournalToken token = JournalToken::kNone;
+  Offset first_segment{0};  // the entries of earlier segments are void
+  explicit operator bool() const { return token != JournalToken::kNone; }
+};
+std::string journal_mark_name(const JournalMark& mark);
+std::optional<JournalMark> parse_journal_mark_name(std::string_view name);
 
 // A replay renames the mark to this, so that the durable end outlives the journal. The loader moves it into the manifest.
 struct ReplayedMark {
@@ -83,7 +90,7 @@ struct JournalEntry {
 
 struct JournalContent {
   uint64_t id = 0;
-  std::map<JournalToken, std::vector<JournalEntry>> entries;  // by rising position
+  std::map<JournalToken, std::vector<JournalEntry>> entries;  // in the order of the log
   std::string damage;  // why committed entries may be missing; empty: none are
 };
 // Finds all intact commits, also those behind damage. The result points into `file`.

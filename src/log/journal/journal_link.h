@@ -1,9 +1,11 @@
 // JournalLink: what a log knows of its entries in the journal. Pure. Owner: the log.
 //
 // Invariants
-//   MarkedBytesStay  while a token's mark exists, its segment only grows. So replaying an entry is always right, however old it is
-//   SyncBeforeUnmark a mark is removed only after its segment was synced
+//   MarkedBytesStay  while a mark exists, the segments from its first one on only grow. So replaying an entry is always right, however
+//                    old it is
+//   SyncBeforeUnmark a mark is removed, or passes a segment, only after that was synced
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -21,15 +23,16 @@ struct JournalLink {
     Offset end;  // of the log's last entry in that half
   };
 
-  JournalPlace next;  // after the last committed entry; without a token, the log has no mark
-  JournalToken spare = JournalToken::kNone;  // for the next mark
-  Offset end{0};                             // the records below it are in the journal, or synced
-  std::vector<Held> held;
+  JournalMark mark{};
+  Offset next_segment{0};  // with the position: after the last entry that was submitted
+  int64_t next_position = 0;
+  Offset end{0};  // the records below it are in the journal, or synced
+  std::vector<Held> held{};
 
-  bool marked() const { return next.token != JournalToken::kNone; }
   void hold(const JournalPin& pin, Offset entry_end) {
     if (held.empty() || held.back().pin != pin) held.push_back({pin, entry_end});
-    end = held.back().end = entry_end;
+    held.back().end = entry_end;
+    end = std::max(end, entry_end);
   }
   // The segments themselves are durable below `synced`.
   void release(Offset synced) {

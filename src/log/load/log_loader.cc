@@ -6,6 +6,7 @@
 #include "base/planted_bug.h"
 #include "log/state/checkpoint_files.h"
 #include "log/write/log_appender.h"
+#include "log/write/log_syncer.h"
 
 namespace moldau {
 namespace {
@@ -33,16 +34,6 @@ ReplayedMark last_replayed(const std::set<std::string>& names) {
   ReplayedMark last;
   for (const std::string& name : names) last = std::max(last, parse_replayed_mark_name(name).value_or(last));
   return last;
-}
-
-// Durably, because a truncation makes them wrong.
-io::IoStatus remove_replayed_marks(const LogFiles& files, const std::set<std::string>& names) {
-  for (const std::string& name : names) {
-    if (!parse_replayed_mark_name(name)) continue;
-    TRY(files.remove(name));
-    TRY(files.sync_names());
-  }
-  return {};
 }
 
 // Whether leader-epoch-checkpoint differs from the manifest only in epochs without records. An empty log needs no such file.
@@ -144,7 +135,6 @@ io::IoStatus LogLoader::load_files() {
   }
   plan_ = plan_load(manifest, facts);
   TRY(apply_plan(manifest, mark));
-  TRY(remove_replayed_marks(log_.files, names_));
   return remove_names(older.names);
 }
 
@@ -186,7 +176,16 @@ io::IoStatus LogLoader::apply_plan(const LogManifest& manifest, const ManifestMa
   if (log_.segments.empty()) TRY(start_empty(std::max(plan_.log_start, manifest.state.local_start)));
   TRY(plan_.trusts_files ? load_clean() : recover());
   TRY(finish());
-  return listed_.relist(replayed_);
+  DurableEnds& durable = log_.durable;
+  std::ranges::copy_if(names_, std::back_inserter(durable.replayed_marks),
+                       [](const std::string& name) { return parse_replayed_mark_name(name).has_value(); });
+  if (plan_.is_imported || plan_.trusts_files || log_.damage.any() || log_.segments.end() < replayed_.end) {
+    TRY(listed_.relist(replayed_));
+    return remove_replayed_marks(log_);
+  }
+  // An intact log leaves the replay's end to its next flush, which shares its syncs with other logs.
+  durable.synced_end = durable.journal.end = replayed_.end;
+  return listed_.relist({});
 }
 
 io::IoStatus LogLoader::complete_restart() {
@@ -480,6 +479,8 @@ io::IoStatus LogLoader::finish() {
   const Offset checkpoint =
       plan_.trusts_files ? log.segments.end() : plan_.recovery_point.value_or(Offset(0));
   log.durable.recovery_point = std::min(checkpoint, log.segments.end());
+  if (!plan_.trusts_files) ++log.durable.segment_names;  // the last process may not have synced them
+  if (log.options.cleanup_compact) log.durable.gap_before = log.segments.active().base;
   if (log.segments.cleaned_to())
     log.segments.set_cleaned_to(
         std::min(*log.segments.cleaned_to(), log.segments.end()));  // what comes next is dirty

@@ -410,6 +410,8 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;
   const ListedSegment* listed = listed_.manifest().find(segment.base);
+  const Offset synced_end =
+      std::max({plan_.recovery_point.value_or(Offset(0)), listed_.manifest().end, replayed_.end});
   HeaderSum unlisted;
   const auto visit = [&](const ScannedBatch& batch) {
     indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
@@ -420,7 +422,7 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
       frame.leader_epoch = stored_epochs_.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch);
     take_epoch(frame);
     // The earlier process may have seen a sync of these bytes fail (S4).
-    if (batch.frame.last_offset >= plan_.recovery_point.value_or(Offset(0)))
+    if (batch.frame.last_offset >= synced_end)
       segment.unsynced_from = std::min(segment.unsynced_from, batch.position);
     log_.producers.replay(batch, how_.now_ms, &aborted);
   };

@@ -448,16 +448,6 @@ TEST_F(ManifestTest, ADiskThatRefusesToOverwriteItStillGetsFreed) {
   EXPECT_EQ(damaged_spans(*log), (Spans{{30, 40}}));
 }
 
-TEST_F(ManifestTest, AFlushThatAppendsWaitForDoesNotSyncIt) {
-  options.flush_messages = 1;
-  log->update_options(options);
-  disk->observe([](DiskCall call, const std::string& path) {
-    EXPECT_FALSE(call == DiskCall::kSync && path.contains(kManifestFile));
-  });
-  for (const int epoch : {2, 3}) ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(epoch)}) && flush());
-  EXPECT_EQ(parse_manifest_file(*disk->read_whole(in_log(kManifestFile)))->manifest.end, Offset(62));
-}
-
 TEST_F(ManifestTest, ItGrowsWithTheLog) {
   for (int i = 0; i < 300; ++i)
     ASSERT_TRUE(append({}, {.leader_epoch = LeaderEpoch(2 + i)}) && log->roll(now) && flush());

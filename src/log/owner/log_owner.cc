@@ -1,5 +1,7 @@
 #include "log/owner/log_owner.h"
 
+#include "log/sync/directory_syncs.h"
+
 namespace moldau {
 namespace {
 
@@ -45,23 +47,35 @@ void LogOwner::flush(Done done) {
 
 void LogOwner::start_flush() {
   if (flush_callers_.empty() || state_ != State::kOpen || log_->flushing()) return;
-  std::vector<Done> callers = std::exchange(flush_callers_, {});
-  if (auto work = log_->prepare_flush(log_->log_end())) {
-    return run_work(std::move(work),
-                    [this, callers = std::move(callers)](std::unique_ptr<FlushWork> flushed) mutable {
-                      complete_flush(std::move(flushed), std::move(callers));
-                    });
-  }
+  std::unique_ptr<FlushWork> work = log_->prepare_flush(log_->log_end());
   // Everything is durable, or never will be: a failed sync has fenced the log.
-  complete_all(std::move(callers), log_->usable());
+  if (!work) return complete_all(std::exchange(flush_callers_, {}), log_->usable());
+  flushing_callers_ = std::exchange(flush_callers_, {});
+  FlushWork& queued = *work;
+  io::Task done = [this, work = std::move(work)]() mutable { complete_flush(std::move(work)); };
+  if (!sync_.directory()) return run([&queued] { queued.run(); }, std::move(done));
+  begin_task();
+  sync_.directory()->background().add(lane_, queued,
+                                      syncs_appends() ? io::Sharing::kAlways : io::Sharing::kIfCheaper,
+                                      finishing(std::move(done)));
 }
 
-void LogOwner::complete_flush(std::unique_ptr<FlushWork> work, std::vector<Done> callers) {
+void LogOwner::complete_flush(std::unique_ptr<FlushWork> work) {
+  std::vector<Done> callers = std::exchange(flushing_callers_, {});
   const Status status = log_->complete_flush(std::move(work));
   on_flushed_(status);
   complete_all(std::move(callers), status);
   start_flush();
-  if (!status && !log_->fenced()) flush_within(kFlushRetryMs);
+  if (!status) flush_again();
+}
+
+void LogOwner::flush_again() {
+  if (!log_->fenced()) flush_within(kFlushRetryMs);
+}
+
+void LogOwner::update_options(const LogOptions& options) {
+  log().update_options(options);
+  sync_.join_journal();
 }
 
 void LogOwner::flush_within(int64_t ms) {
@@ -146,7 +160,7 @@ void LogOwner::acquire(Purpose purpose, io::Task granted) {
   granted_ = std::move(granted);
   if (purpose == Purpose::kTruncation && !flush_callers_.empty())  // O4; the flush itself stays due
     complete_all(std::exchange(flush_callers_, std::vector<Done>(1)), fail(ErrorCode::kNotLeaderOrFollower));
-  if (purpose == Purpose::kTruncation) journal_sync_.fail_waiting();
+  if (purpose == Purpose::kTruncation) sync_.fail_waiting();
   advance();
 }
 
@@ -187,7 +201,7 @@ void LogOwner::release(io::Task first) {
   state_ = State::kOpen;
   granted_ = nullptr;
   start_flush();
-  journal_sync_.start();
+  sync_.resume();
   if (first) first();
   while (state_ == State::kOpen && !when_open_.empty()) {  // each of them may acquire the log again
     io::Task task = std::move(when_open_.front());
@@ -210,6 +224,7 @@ void LogOwner::retire(io::Task ready) {
   damage_watch_.stop();
   retired_ = std::move(ready);
   flush_timer_.cancel();
+  sync_.stop_timers();
   advance();
 }
 
@@ -226,7 +241,8 @@ void LogOwner::drop_callbacks() {
   flush_timer_.cancel();
   retry_timer_.cancel();
   flush_callers_.clear();
-  journal_sync_.drop_callbacks();
+  flushing_callers_.clear();
+  sync_.drop_callbacks();
   open_callers_.clear();
   when_open_.clear();
   granted_ = nullptr;

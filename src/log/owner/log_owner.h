@@ -16,6 +16,7 @@
 //   O6  no callback runs after the owner is destroyed, and nothing in the pool refers to the owner
 #pragma once
 #include <functional>
+#include <limits>
 #include <list>
 #include <memory>
 #include <utility>
@@ -26,7 +27,7 @@
 #include "io/lifetime.h"
 #include "log/log.h"
 #include "log/owner/damage_watch.h"
-#include "log/owner/journal_sync.h"
+#include "log/owner/log_sync.h"
 
 namespace moldau {
 
@@ -66,9 +67,13 @@ class LogOwner {
   // Makes all appended records durable. `done` may be empty, and runs at once if nothing is left to do. NOT_LEADER_OR_FOLLOWER: O4,
   // or the owner has retired. A flush that fails without fencing the log is repeated after a second.
   void flush(Done done = {});
-  // Like flush(), but through the journal where possible. Then only the records become durable, and the recovery point stays.
-  void sync(Done done = {}) { journal_sync_.sync(std::move(done)); }
-  void set_journal(std::shared_ptr<Journal> journal) { journal_sync_.set_journal(std::move(journal)); }
+  // Like flush(), but only the records become durable, and the recovery point stays. It waits for no flush.
+  void sync(Done done = {}) { sync_.sync(std::move(done)); }
+  // Without it, the log flushes by itself, and each sync is a flush.
+  void set_directory(std::shared_ptr<DirectorySyncs> directory) { sync_.set_directory(std::move(directory)); }
+  bool syncs_appends() const { return log().options().flush_messages != std::numeric_limits<int64_t>::max(); }
+  void update_options(const LogOptions& options);
+  void flush_again();  // after a flush or a sync has failed
   // Flushes after at most this long. The shortest of several delays counts.
   void flush_within(int64_t ms);
   // Makes the log start offset and the cleaned offset durable, but no records. `done` may be empty.
@@ -142,7 +147,7 @@ class LogOwner {
     });
   }
   void start_flush();
-  void complete_flush(std::unique_ptr<FlushWork> work, std::vector<Done> callers);
+  void complete_flush(std::unique_ptr<FlushWork> work);
   void attempt(const std::shared_ptr<Detached>& job);
   void on_attempt(const std::shared_ptr<Detached>& job);
   void attach(Detached& job);
@@ -159,8 +164,9 @@ class LogOwner {
   Purpose purpose_ = Purpose::kTruncation;
   bool retiring_ = false;
   int tasks_ = 0;
-  std::vector<Done> flush_callers_;  // of the next flush; not empty: one is due
-  std::vector<Done> open_callers_;   // not empty: the log's pending open is running
+  std::vector<Done> flush_callers_;     // of the next flush; not empty: one is due
+  std::vector<Done> flushing_callers_;  // of the one that runs
+  std::vector<Done> open_callers_;      // not empty: the log's pending open is running
   io::Timer flush_timer_;
   int64_t flush_timer_ms_ = 0;  // the delay that it was set with
   io::Timer retry_timer_;       // of a detached operation
@@ -169,7 +175,7 @@ class LogOwner {
   std::list<io::Task> when_open_;
   io::Task retired_;
   DamageWatch damage_watch_{*this, lane_, logger_};
-  JournalSync journal_sync_{*this, lane_, on_flushed_};
+  LogSync sync_{*this, lane_, on_flushed_};
   io::Lifetime lifetime_;
 };
 

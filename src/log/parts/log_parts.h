@@ -15,6 +15,13 @@ struct DurableEnds {
   Offset recovery_point{0};
   Offset synced_end{0};  // of the records alone
   JournalLink journal;
+  // The names of the marks that replays have left. They show the durable end until a flush lists it, and a truncation makes them wrong.
+  std::vector<std::string> replayed_marks;
+  // A gap may lie before the segment with this base. Until a flush has listed that segment, recovery takes the gap for lost records.
+  Offset gap_before{0};
+  bool may_end_in_gap = false;  // since a truncation
+  // These count the creations of segment files, and those of them whose names are durable.
+  uint64_t segment_names = 0, synced_segment_names = 0;
   uint64_t damage_version = 0;  // that the manifest has
   bool names_pending = false;   // files were created since the directory was synced
   bool has_new_sums = false;    // a check has summed a segment that is listed without a sum

@@ -68,6 +68,10 @@ ManifestEdit ManifestFile::set_state(ListedState state) {
 
 io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how, io::SyncGroup* shared) {
   const std::lock_guard lock(mutex_);
+  if (std::exchange(awaits_group_, false)) {  // that slot may not be durable, so it is written again
+    --slot_.sequence;
+    unwritten_ = true;
+  }
   LogManifest& manifest = slot_.manifest;
   const LogManifest before = manifest;
   edit(manifest);
@@ -79,24 +83,24 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how, io
 
   // Without a first manifest, a start learns the same from the directory again.
   const bool is_first = slot_bytes_ == 0 && before.segments.empty() && manifest.state.damage.empty();
-  const bool may_lag = is_first || (only_grows(before, manifest) &&
-                                    (how == ManifestWrite::kLazy || manifest.end == before.end));
+  const bool may_lag = is_first || (only_grows(before, manifest) && manifest.end == before.end);
   io::SyncGroup at_once(files_);
   io::SyncGroup* syncs = nullptr;
   if (unwritten_ || !may_lag) syncs = shared ? shared : &at_once;
   io::IoStatus done = write(syncs);
   // A mark that survived a power loss without its slot would show the manifest as an old copy.
-  if (done && !(syncs && syncs->is_shared())) done = follow_with_mark(syncs);
+  if (done && !awaits_group_) done = follow_with_mark(syncs);
   unwritten_ = !done;
   if (has_error(done, io::IoError::Kind::kNoSpace) && how != ManifestWrite::kRequired) done = remove_mark();
   if (has_error(done, io::IoError::Kind::kNotFound)) done = {};  // the log is being deleted
-  if (done) log_start_ = manifest.state.log_start.value;
+  if (done && !awaits_group_) log_start_ = manifest.state.log_start.value;
   return done;
 }
 
 io::IoStatus ManifestFile::move_mark(io::SyncGroup& shared) {
   const std::lock_guard lock(mutex_);
-  if (!shared.is_shared() || unwritten_) return {};
+  if (!std::exchange(awaits_group_, false)) return {};
+  log_start_ = content().state.log_start.value;
   const io::IoStatus done = follow_with_mark(&shared);
   return has_error(done, io::IoError::Kind::kNotFound) ? io::IoStatus() : done;
 }
@@ -130,6 +134,7 @@ io::IoResult<bool> ManifestFile::overwrite_slot(const std::string& bytes, io::Sy
   if (size != 2 * slot_bytes_) return false;
   TRY(file->write_at(slot_.index() * slot_bytes_, as_bytes(bytes)));
   if (syncs) TRY(syncs->add(*file));
+  awaits_group_ = syncs && syncs->is_shared();
   return true;
 }
 

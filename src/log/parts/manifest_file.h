@@ -22,8 +22,7 @@ enum class ManifestScope : uint8_t {
 };
 
 enum class ManifestWrite : uint8_t {
-  kLazy,      // growth of the last segment is not synced
-  kSynced,    // a higher end offset is synced too
+  kSynced,    // unless only epochs without records are added
   kRequired,  // and a full disk is an error
 };
 
@@ -47,7 +46,7 @@ class ManifestFile {
   // ---- any thread
 
   // Blocking. After an error the edit is kept, and the next call writes it.
-  // With `shared` syncs, no other work of the log may run, and move_mark() must follow in the group's next run.
+  // With `shared` syncs, move_mark() must follow in the group's next run.
   io::IoStatus apply(const ManifestEdit& edit, ManifestWrite how = ManifestWrite::kSynced,
                      io::SyncGroup* shared = nullptr);
   io::IoStatus move_mark(io::SyncGroup& shared);
@@ -80,6 +79,7 @@ class ManifestFile {
   int64_t slot_bytes_ = 0;  // 0: there is no file
   std::optional<ManifestMark> mark_;
   bool unwritten_ = false;
+  bool awaits_group_ = false;  // the last write is durable only when the run of its SyncGroup has ended
 };
 
 // The log's state at one moment, on its way from the lane to the manifest.

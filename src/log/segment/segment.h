@@ -16,6 +16,7 @@
 #include "io/file_system.h"
 #include "log/segment/file_cache.h"
 #include "log/segment/segment_search.h"
+#include "log/segment/sync_latch.h"
 #include "log/state/aborted_bounds.h"
 #include "log/state/index_entries.h"
 #include "log/state/index_tail.h"
@@ -69,6 +70,7 @@ struct Segment {
   int64_t jitter_ms = 0;                // how much earlier than segment.ms it rolls
   std::unique_ptr<SegmentFiles> files;  // null: none was opened
   std::unique_ptr<GrowingIndexes> growing;
+  std::shared_ptr<SyncLatch> sync_latch;  // null: it was never synced
   // Compaction has just put it here: its files' names still end in .swap, or lose that at this moment.
   bool swapping = false;
   // From here on, this process has written the bytes and no reader has missed them in the page cache.

@@ -43,6 +43,13 @@ void ProducerRefusals::on_refused(const SequencedBatch& batch, Instant now) {
     earliest = {batch.sequence, now};
 }
 
+// A batch that has waited in a queue is appended after the refusal of a later one.
+void ProducerRefusals::on_appended(const SequencedBatch& batch) {
+  const auto known = refused_.find(batch.producer);
+  if (known != refused_.end() && !sequence_precedes(batch.sequence, known->second.sequence))
+    refused_.erase(known);
+}
+
 bool ProducerRefusals::follows_refused(const SequencedBatch& batch) const {
   const auto known = refused_.find(batch.producer);
   return known != refused_.end() && sequence_precedes(known->second.sequence, batch.sequence);

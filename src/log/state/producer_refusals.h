@@ -38,7 +38,8 @@ class ProducerRefusals {
 
   // For any producer: its state may expire before its next batch.
   void on_refused(const SequencedBatch& batch, Instant now);
-  void on_appended(ProducerIdAndEpoch producer) { refused_.erase(producer); }
+  void on_appended(const SequencedBatch& batch);
+  bool has_refused(ProducerIdAndEpoch producer) const { return refused_.contains(producer); }
   bool follows_refused(const SequencedBatch& batch) const;
   // For a producer without state. `expiration` is producer.id.expiration.ms, which bounds how long a batch is retried.
   // The caller reports a batch that is not admitted to on_refused(), like any other.

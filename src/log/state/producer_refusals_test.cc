@@ -15,7 +15,7 @@ struct ProducerRefusalsTest : ::testing::Test {
   }
   bool send(const SequencedBatch& batch) {
     const bool admitted = refusals.admits(batch, now, kExpiration);
-    admitted ? refusals.on_appended(batch.producer) : refusals.on_refused(batch, now);
+    admitted ? refusals.on_appended(batch) : refusals.on_refused(batch, now);
     return admitted;
   }
 

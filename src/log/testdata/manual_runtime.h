@@ -14,7 +14,7 @@ class ManualRuntime final : public io::Lane, public io::BlockingPool, public io:
   int index() const override { return 0; }
   bool inside() const override { return true; }
   const io::Clock& clock() const override { return *this; }
-  Instant now() const override { return {}; }
+  Instant now() const override { return time; }
   WallMs wall_ms() const override { return 5000; }
   void post(io::Task task) override { posted.push_back(std::move(task)); }
   io::Timer at(Instant, io::Task task) override {
@@ -40,6 +40,7 @@ class ManualRuntime final : public io::Lane, public io::BlockingPool, public io:
       if (const auto task = timer.lock()) (*task)();
   }
 
+  Instant time{};
   std::deque<io::Task> posted;
   std::deque<io::Task> jobs;
 

@@ -52,8 +52,8 @@ class OneLog {
   FileCache cache_{6};
 };
 
-inline std::unique_ptr<sim::SimFileSystem> fresh_disk(uint64_t seed) {
-  auto disk = std::make_unique<sim::SimFileSystem>(seed);
+inline std::unique_ptr<sim::SimFileSystem> fresh_disk(uint64_t seed, sim::SimDiskOptions options = {}) {
+  auto disk = std::make_unique<sim::SimFileSystem>(seed, options);
   EXPECT_TRUE(disk->create_directories(kRoot));
   EXPECT_TRUE(disk->sync_dir("/"));
   return disk;

@@ -186,6 +186,7 @@ Status LogAppender::write(const Appending& a) {
   if (!file && file.error().kind == io::IoError::Kind::kNotFound) {  // its batches become a damaged range
     log_.damage.suspect(segment.base);
     log_.durable.names_pending = true;
+    ++log_.durable.segment_names;
     file = log_.segments.open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kCreate);
   }
   if (!file) return log_.files.storage_error("open the segment", file.error(), !may_heal(file.error()));
@@ -207,6 +208,8 @@ void add_time_entry(GrowingIndexes& growing, const Segment& segment) {
 
 void add_active_segment(LogParts& log, Offset base, std::shared_ptr<io::File> file, WallMs now_ms) {
   log.durable.names_pending = true;
+  ++log.durable.segment_names;
+  if (log.durable.may_end_in_gap || base != log.segments.end()) log.durable.gap_before = base;
   Segment& closed = log.segments.active();
   add_time_entry(*closed.growing, closed);  // the last entry of a closed segment tells its largest timestamp
   closed.max_timestamp_known = true;
@@ -248,6 +251,7 @@ void LogAppender::note_appended(Appending& a, const AppendOptions& how) {
     at += static_cast<size_t>(size);
   }
   segment.touched_ms = now_ms;
+  log_.durable.may_end_in_gap = false;
   log_.segments.set_end(a.last + 1);
   log_.note_extent();
   for (const AbortedTransaction& txn : a.producers.commit(now_ms)) {
@@ -344,6 +348,7 @@ Status LogAppender::complete_open(WallMs now_ms) {
     if (!file && !work->rolls_ && file.error().kind == io::IoError::Kind::kNotFound) {  // as in write()
       log_.damage.suspect(log_.segments.active().base);
       log_.durable.names_pending = true;
+      ++log_.durable.segment_names;
       file = log_.files.disk().open(work->stem_ + std::string(kLogSuffix), io::OpenMode::kCreate);
     }
     if (!file)

@@ -2,73 +2,19 @@
 #include <algorithm>
 
 #include "base/assert.h"
-#include "base/planted_bug.h"
-#include "io/bad_blocks.h"
 #include "log/segment/segment.h"
-#include "log/segment/segment_scan.h"
 #include "log/state/checkpoint_files.h"
 #include "log/write/log_flusher.h"
 
 namespace moldau {
-namespace {
 
-// In a damaged segment, unreadable blocks are left to the repair.
-io::IoStatus rewrite_chunk(io::File& file, int64_t position, MutableBytes chunk, bool damaged) {
-  const auto whole = file.read_at(position, chunk);
-  if (whole) return file.write_at(position, Bytes(chunk).first(*whole));
-  if (!damaged) return std::unexpected(whole.error());
-  TRY_ASSIGN(io::PartialRead read, io::read_past_bad_blocks(file, position, chunk));
-  std::vector<int64_t> stops = std::move(read.bad_blocks);
-  stops.push_back(position + static_cast<int64_t>(read.bytes));
-  int64_t from = position;
-  for (const int64_t stop : stops) {
-    if (from < stop)
-      TRY(file.write_at(from, Bytes(chunk).subspan(static_cast<size_t>(from - position),
-                                                   static_cast<size_t>(stop - from))));
-    from = stop + io::kBadBlockBytes;
+io::IoStatus FlushWork::sync_records(io::SyncGroup& syncs) {
+  for (SegmentSync& segment : records_) {
+    io::IoStatus synced = segment.run(syncs);
+    sync_failed_ = segment.has_failed_sync();
+    TRY(std::move(synced));
   }
   return {};
-}
-
-}  // namespace
-
-// Writing the bytes makes their pages dirty again. If the page cache has lost them meanwhile, what was read is what the disk
-// holds, and the checksums tell.
-io::IoStatus FlushWork::rewrite(const Records& records, io::File& file) {
-  constexpr int64_t kChunkBytes = 1 << 20;
-  const auto before = files_->status(records.path);
-  std::vector<uint8_t> chunk(
-      static_cast<size_t>(std::min(kChunkBytes, records.rewrite_to - records.rewrite_from)));
-  for (int64_t at = records.rewrite_from; at < records.rewrite_to; at += kChunkBytes) {
-    const auto length = static_cast<size_t>(std::min(kChunkBytes, records.rewrite_to - at));
-    TRY(rewrite_chunk(file, at, MutableBytes(chunk).first(length), records.damaged));
-  }
-  // The modification time is the age of a segment without timestamps. An append meanwhile has rightly changed it.
-  if (before && file.size() == before->size) (void)files_->set_modified(records.path, before->modified_ms);
-  if (records.damaged) return {};
-  TRY_ASSIGN(const ScanEnd end, scan_segment(file, records.rewrite_from, records.rewrite_to,
-                                             {.base = records.base}, [](const ScannedBatch&) {}));
-  if (end.problem.empty()) return {};
-  return std::unexpected(
-      io::IoError{io::IoError::Kind::kFailed, records.path + ": the disk has lost a write at byte " +
-                                                  std::to_string(end.valid_bytes) + ": " + end.problem});
-}
-
-io::IoStatus FlushWork::sync_records(Records& records, io::SyncGroup& syncs) {
-  std::shared_ptr<io::File> file = std::move(records.file);
-  const bool rewrites = records.rewrite_from < records.rewrite_to;
-  if (!file || rewrites) {
-    auto writable = files_->open(records.path, io::OpenMode::kReadWrite);
-    // Retention may have taken the segment away meanwhile, or the whole directory was renamed to be deleted.
-    if (!writable && writable.error().kind == io::IoError::Kind::kNotFound) return {};
-    if (!writable) return std::unexpected(std::move(writable).error());
-    if (rewrites) TRY(rewrite(records, **writable));
-    if (!file) file = std::move(*writable);
-  }
-  auto synced = syncs.add(*file);
-  sync_failed_ = !synced;
-  records.synced = synced.has_value();
-  return synced;
 }
 
 io::IoStatus FlushWork::write_and_sync(Part& part, io::SyncGroup& syncs) {
@@ -85,16 +31,20 @@ io::IoStatus FlushWork::write_and_sync(Part& part, io::SyncGroup& syncs) {
   return synced;
 }
 
-// SyncBeforeUnmark: the records are synced by now. A log whose mark cannot be created does without the journal.
-io::IoStatus FlushWork::change_marks() {
-  const auto path = [&](JournalToken token) { return directory_ + "/" + journal_mark_name(token); };
-  if (new_mark_.token != JournalToken::kNone && !files_->open(path(new_mark_.token), io::OpenMode::kCreate))
-    new_mark_ = {};
-  return old_mark_ == JournalToken::kNone ? io::IoStatus() : files_->remove_all(path(old_mark_));
+// SyncBeforeUnmark: the records are synced by now.
+io::IoStatus FlushWork::change_mark() {
+  if (!old_mark_) return {};
+  const auto path = [&](const JournalMark& mark) { return directory_ + "/" + journal_mark_name(mark); };
+  io::IoStatus changed =
+      new_mark_ ? files_->rename(path(old_mark_), path(new_mark_)) : files_->remove_all(path(old_mark_));
+  if (!changed && changed.error().kind != io::IoError::Kind::kNotFound) return changed;
+  if (!changed) new_mark_ = {};
+  has_changed_mark_ = true;
+  return {};
 }
 
 io::IoStatus FlushWork::write_indexes(io::SyncGroup& syncs) {
-  TRY(change_marks());
+  TRY(change_mark());
   for (Part& part : parts_) TRY(write_and_sync(part, syncs));
   return {};
 }
@@ -113,38 +63,30 @@ io::IoStatus FlushWork::write_small_files(io::SyncGroup& syncs) {
 }
 
 io::IoStatus FlushWork::sync_directory(io::SyncGroup& syncs) {
-  if (!sync_directory_) return {};
-  auto synced = syncs.add_directory(directory_);
-  if (synced || synced.error().kind == io::IoError::Kind::kNotFound) return {};
-  // Without a descriptor the sync hasn't begun.
-  sync_failed_ = synced.error().kind != io::IoError::Kind::kTooMany;
-  return synced;
+  NamesSync names = sync_names_of(directory_, syncs);
+  sync_failed_ = names.has_failed_sync;
+  return std::move(names.outcome);
 }
 
 io::IoStatus FlushWork::take_step(Step step, io::SyncGroup& syncs) {
   switch (step) {
-    case Step::kRecords:
-      for (Records& records : records_) TRY(sync_records(records, syncs));
-      return {};
+    case Step::kRecords: return sync_records(syncs);
     case Step::kIndexes:
       indexes_written_ = write_indexes(syncs);
       if (!indexes_written_ && (sync_failed_ || !may_heal(indexes_written_.error()))) return indexes_written_;
-      return sync_directory(syncs);
+      return sync_directory_ ? sync_directory(syncs) : io::IoStatus();
     case Step::kManifest: records_durable_ = true; return write_small_files(syncs);
     case Step::kNames:
       TRY(manifest_.file->move_mark(syncs));
       for (const SmallFile& file : small_files_) TRY(syncs.end_replace(file.path));
+      for (const std::string& mark : replayed_marks_) TRY(files_->remove_all(directory_ + "/" + mark));
+      if (!replayed_marks_.empty()) return sync_directory(syncs);
   }
   return {};
 }
 
-void FlushWork::run_step(Step step, io::SyncGroup& syncs) {
-  if (outcome_) outcome_ = take_step(step, syncs);
-}
-
-void FlushWork::run() {
-  io::SyncGroup at_once(*files_);
-  for (const Step step : kSteps) run_step(step, at_once);
+void FlushWork::run_step(size_t step, io::SyncGroup& syncs) {
+  if (outcome_) outcome_ = take_step(static_cast<Step>(step), syncs);
 }
 
 void FlushWork::on_sync_failed(const io::IoError& error) {
@@ -159,14 +101,7 @@ size_t FlushWork::syncs() const {
 
 void LogFlusher::add_segment(FlushWork& work, size_t index) const {
   const Segment& segment = log_.segments[index];
-  work.records_.push_back({.base = segment.base,
-                           .path = segment.path(log_.files.directory(), kLogSuffix),
-                           .file = segment.files ? segment.files->log.open_file() : nullptr,
-                           .size = segment.size,
-                           .rewrite_from = segment.unsynced_from,
-                           .rewrite_to = segment.watched_from(),
-                           .damaged = !log_.damage.in_segment(segment.base).empty() ||
-                                      log_.damage.suspects().contains(segment.base)});
+  work.records_.emplace_back(log_, index);
   const auto part = [&](std::string_view suffix) -> FlushWork::Part& {
     return work.parts_.emplace_back(segment.path(log_.files.directory(), suffix));
   };
@@ -193,7 +128,7 @@ void LogFlusher::add_segment(FlushWork& work, size_t index) const {
 }
 
 // Lists the segments that the work syncs, and the name of the next one.
-void LogFlusher::plan_manifest(FlushWork& work, size_t first, bool closing) const {
+void LogFlusher::plan_manifest(FlushWork& work, size_t first) const {
   const SegmentSet& segments = log_.segments;
   const size_t next = first + work.records_.size();
   for (size_t i = first; i < next; ++i) work.listed_.push_back(segments.listed(i));
@@ -203,10 +138,7 @@ void LogFlusher::plan_manifest(FlushWork& work, size_t first, bool closing) cons
   work.listed_end_ = next < segments.count() ? segments[next].base : segments.end();
   work.manifest_ = log_.manifest_update();
   work.damage_version_ = log_.damage.version();
-  if (work.damage_version_ != log_.durable.damage_version)
-    work.manifest_write_ = ManifestWrite::kRequired;
-  else if (!closing && log_.unflushed() >= log_.options.flush_messages)  // appends wait for this flush
-    work.manifest_write_ = ManifestWrite::kLazy;
+  if (work.damage_version_ != log_.durable.damage_version) work.manifest_write_ = ManifestWrite::kRequired;
 }
 
 std::unique_ptr<FlushWork> LogFlusher::make_flush(Offset up_to, bool everything) {
@@ -219,7 +151,7 @@ std::unique_ptr<FlushWork> LogFlusher::make_flush(Offset up_to, bool everything)
   while (first > 0 && log_.segments[first - 1].growing) --first;  // closed since, with one more index entry
   for (size_t i = first; i < log_.segments.count() && (log_.segments[i].base < up_to || everything); ++i)
     add_segment(*work, i);
-  plan_manifest(*work, first, everything);
+  plan_manifest(*work, first);
   for (const PendingSnapshot& snapshot : log_.producers.pending()) {
     work->small_files_.push_back({log_.files.path(snapshot.offset, kSnapshotSuffix), snapshot.content});
     work->snapshots_.push_back(snapshot.offset);
@@ -228,8 +160,11 @@ std::unique_ptr<FlushWork> LogFlusher::make_flush(Offset up_to, bool everything)
   if (log_.epochs.unwritten() && !(everything && log_.epochs.written_below() >= log_.segments.end()))
     work->small_files_.push_back(
         {log_.files.path(kLeaderEpochFile), format_leader_epochs(log_.epochs->entries())});
-  work->sync_directory_ |= log_.durable.names_pending;
-  plan_marks(*work, everything);
+  work->sync_directory_ |=
+      log_.durable.names_pending || log_.durable.synced_segment_names < log_.durable.segment_names;
+  work->segment_names_ = log_.durable.segment_names;
+  plan_mark(*work, everything);
+  if (up_to == log_.segments.end()) work->replayed_marks_ = log_.durable.replayed_marks;
   log_.durable.names_pending = false;
   log_.works.flushing = true;
   ++log_.works.count;
@@ -239,7 +174,7 @@ std::unique_ptr<FlushWork> LogFlusher::make_flush(Offset up_to, bool everything)
 bool LogFlusher::flush_due() const {
   const bool closed_segments = log_.segments.count() > 1 && log_.segments[log_.segments.count() - 2].growing;
   return !log_.works.flushing && (log_.durable.recovery_point < log_.segments.active().base ||
-                                  closed_segments || !log_.producers.pending().empty());
+                                  closed_segments || !log_.producers.pending().empty() || mark_lags());
 }
 
 std::unique_ptr<FlushWork> LogFlusher::prepare_flush(Offset up_to) {
@@ -249,7 +184,8 @@ std::unique_ptr<FlushWork> LogFlusher::prepare_flush(Offset up_to) {
   const bool small_files = !log_.producers.pending().empty() || log_.epochs.unwritten() ||
                            log_.damage.version() != log_.durable.damage_version;
   const bool closed_segments = log_.segments.count() > 1 && log_.segments[log_.segments.count() - 2].growing;
-  if (up_to <= log_.durable.recovery_point && !log_.durable.names_pending && !small_files && !closed_segments)
+  if (up_to <= log_.durable.recovery_point && !log_.durable.names_pending && !small_files &&
+      !closed_segments && !mark_lags() && log_.durable.replayed_marks.empty())
     return nullptr;
   return make_flush(up_to, false);
 }
@@ -259,10 +195,8 @@ Status LogFlusher::complete_flush(std::unique_ptr<FlushWork> work) {
          "a flush is handed back twice, or the log was truncated meanwhile");
   log_.works.flushing = false;
   --log_.works.count;
-  for (const FlushWork::Records& records : work->records_) {
-    Segment& segment = log_.segments[log_.segments.floor(records.base)];
-    if (records.synced && segment.base == records.base) segment.unsynced_from = records.size;
-  }
+  for (const SegmentSync& segment : work->records_) segment.complete(log_);
+  if (work->has_changed_mark_) log_.durable.journal.mark = work->new_mark_;
   if (!work->outcome_) {
     // Without the snapshot of a segment's base, recovery takes a gap that compaction has left before it for a hole.
     const bool gaps = log_.options.cleanup_compact && !log_.producers.pending().empty();
@@ -292,10 +226,12 @@ Status LogFlusher::complete_flush(std::unique_ptr<FlushWork> work) {
   }
   for (const Offset snapshot : work->snapshots_) log_.producers.mark_written(snapshot);
   log_.epochs.mark_written(work->epochs_version_);
+  if (!work->replayed_marks_.empty()) log_.durable.replayed_marks.clear();
   log_.durable.damage_version = work->damage_version_;
   log_.durable.recovery_point =
       std::max(log_.durable.recovery_point, std::min(work->up_to_, log_.segments.end()));
-  note_marks(*work);
+  log_.durable.synced_segment_names = std::max(log_.durable.synced_segment_names, work->segment_names_);
+  log_.durable.journal.release(log_.durable.recovery_point);
   return {};
 }
 
@@ -324,65 +260,19 @@ Status LogFlusher::complete_close(std::unique_ptr<FlushWork> work) {
 
 // ---- the journal
 
-std::optional<JournalTail> LogFlusher::journal_tail() const {
-  const Segment& segment = log_.segments.active();
-  JournalPlace place = log_.durable.journal.next;
-  if (!log_.durable.journal.marked() || place.segment != segment.base || !log_.files.usable())
-    return std::nullopt;
-  // With damage, the segment's file may be a new one, whose name is not durable.
-  if (!segment.files || !segment.files->log.open_file() || log_.damage.any()) return std::nullopt;
-  place.position = std::max(place.position, segment.unsynced_from);
-  if (place.position >= segment.size) return std::nullopt;
-  return JournalTail{place, segment.size - place.position, log_.segments.end(),
-                     segment.files->log.open_file()};
+bool LogFlusher::mark_lags() const {
+  const JournalMark& mark = log_.durable.journal.mark;
+  return mark && mark.first_segment < log_.segments.active().base;
 }
 
-Status LogFlusher::on_journaled(const JournalTail& committed, const JournalPin& pin) {
-  TRY(log_.files.usable());
-  ASSERT(committed.end <= log_.segments.end(), "MarkedBytesStay");
-  JournalLink& link = log_.durable.journal;
-  if (link.next.token == committed.place.token)
-    link.next.position = committed.place.position + committed.length;
-  link.hold(pin, committed.end);
-  link.release(log_.durable.recovery_point);  // a flush may have overtaken the commit
-  return {};
-}
-
-void LogFlusher::plan_marks(FlushWork& work, bool closing) const {
-  const JournalLink& link = log_.durable.journal;
+// The mark passes the closed segments, so that compaction and repair may change them.
+void LogFlusher::plan_mark(FlushWork& work, bool closing) const {
+  const JournalMark& mark = log_.durable.journal.mark;
   const Offset active = log_.segments.active().base;
-  if (!closing && (work.up_to_ < active || (link.marked() && link.next.segment == active))) return;
-  work.old_mark_ = link.next.token;
-  if (!closing) work.new_mark_ = {link.spare, active};
-  work.sync_directory_ |= link.marked() || work.new_mark_.token != JournalToken::kNone;
-}
-
-void LogFlusher::note_marks(const FlushWork& work) {
-  JournalLink& link = log_.durable.journal;
-  link.release(log_.durable.recovery_point);
-  if (work.old_mark_ != JournalToken::kNone) link.next = {};
-  if (work.new_mark_.token == JournalToken::kNone) return;
-  link.next = work.new_mark_;
-  link.spare = JournalToken::kNone;
-}
-
-// Not a whole flush, because a truncation must work on a full disk.
-Status LogFlusher::leave_journal() {
-  if (log_.durable.journal.marked() && !is_planted(PlantedBug::kReplaysTruncatedRecords)) {
-    FlushWork work;
-    work.files_ = &log_.files.disk();
-    work.directory_ = log_.files.directory();
-    add_segment(work, log_.segments.floor(log_.durable.journal.next.segment));
-    work.parts_.clear();
-    work.manifest_ = log_.manifest_update();
-    plan_marks(work, true);
-    work.run();
-    if (!work.outcome_)
-      return log_.files.storage_error("truncate", work.outcome_.error(),
-                                      work.sync_failed_ || !may_heal(work.outcome_.error()));
-  }
-  log_.durable.journal = {};
-  return {};
+  if (!mark || (!closing && (work.up_to_ < active || !mark_lags()))) return;
+  work.old_mark_ = mark;
+  if (!closing) work.new_mark_ = {mark.token, active};
+  work.sync_directory_ = true;
 }
 
 }  // namespace moldau

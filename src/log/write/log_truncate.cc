@@ -12,7 +12,7 @@
 #include "log/segment/segment_scan.h"
 #include "log/state/checkpoint_files.h"
 #include "log/write/log_appender.h"
-#include "log/write/log_flusher.h"
+#include "log/write/log_syncer.h"
 #include "log/write/log_truncator.h"
 
 namespace moldau {
@@ -113,7 +113,7 @@ Status LogTruncator::truncate_to(Offset to, WallMs now_ms, TruncatedBatches batc
   RemovedBatches* const kept = batches == TruncatedBatches::kKeep ? &removed : nullptr;
   if (truncation_ < Truncation::kEndChosen) {
     enter(Truncation::kBegun);
-    TRY(LogFlusher(log_).leave_journal());
+    TRY(LogSyncer(log_).leave_journal());
     const size_t last = log_.segments.floor(to);
     const Offset last_end = log_.segments.end_of(last);
     if (last + 1 < log_.segments.count()) TRY(unlist_after(last));
@@ -125,8 +125,12 @@ Status LogTruncator::truncate_to(Offset to, WallMs now_ms, TruncatedBatches batc
   TRY(shorten_indexes(log_.segments.active()));
   TRY(restore_active(now_ms));
   log_.segments.limit_offsets_to_end();
-  log_.durable.synced_end = log_.durable.recovery_point =
-      std::min(log_.durable.recovery_point, log_.segments.active().base);  // its index files changed
+  DurableEnds& durable = log_.durable;
+  durable.journal.end = std::min(durable.journal.end, log_.segments.end());
+  durable.synced_end = durable.recovery_point =
+      std::min(durable.recovery_point, log_.segments.active().base);  // its index files changed
+  durable.gap_before = std::min(durable.gap_before, log_.segments.active().base);
+  durable.may_end_in_gap = true;
   log_.epochs.truncate_from_end(log_.segments.end());
   auto done = log_.producers.remove_snapshots_above(log_.segments.end());
   if (done && resumed) done = log_.files.disk().sync_dir(log_.files.directory());  // that may be what failed
@@ -306,7 +310,7 @@ Status LogTruncator::restart(RestartState state, WallMs now_ms, TruncatedBatches
   ++log_.works.generation, log_.segments.next_layout();
   log_.recent.clear();
   enter(Truncation::kBegun);
-  TRY(LogFlusher(log_).leave_journal());
+  TRY(LogSyncer(log_).leave_journal());
   io::IoStatus done = remove_everything(state, now_ms, batches);
   if (done) done = create_first_files(log_, state);
   if (!done) return truncation_failed(done.error());
@@ -320,7 +324,8 @@ Status LogTruncator::restart(RestartState state, WallMs now_ms, TruncatedBatches
   segments.set_local_start(state.start);
   segments.set_log_start(state.log_start);
   segments.limit_offsets_to_end();
-  log_.durable.synced_end = log_.durable.recovery_point = state.start;
+  log_.durable.synced_end = log_.durable.recovery_point = log_.durable.journal.end = state.start;
+  log_.durable.gap_before = Offset(0);
   log_.epochs.replace(std::move(state.epochs));
   if (!log_.options.may_be_remote() && !log_.epochs->empty())
     log_.raise_log_start(state.start);  // tiering is off by now

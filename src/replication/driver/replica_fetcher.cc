@@ -27,6 +27,9 @@ constexpr Duration kPatience = std::chrono::milliseconds(10);
 // Naming all costs both ends: with thousands of partitions that is dearer than what is left of the wait.
 constexpr Duration kBetweenGivingUp = std::chrono::milliseconds(200);
 constexpr Duration kForEachNamed = std::chrono::microseconds(200);
+// Between two requests during a sync. It grows with the sync, so that a slow disk causes few requests.
+constexpr Duration kMinSyncPause = std::chrono::microseconds(250);
+constexpr Duration kMaxSyncPause = std::chrono::milliseconds(10);
 
 }  // namespace
 
@@ -109,7 +112,10 @@ void ReplicaFetcher::follow(FollowOrder order) {
 }
 
 void ReplicaFetcher::unfollow(const TopicPartition& id) {
-  if (partitions_.erase(id) == 0) return;
+  const Followed* followed = find(id);
+  if (!followed) return;
+  syncing_ -= followed->awaits_sync ? 1 : 0;
+  partitions_.erase(id);
   watched_.erase(id);
   session_.leave(id);
   wake();
@@ -129,6 +135,7 @@ void ReplicaFetcher::stop() {
   pause_.cancel();
   look_timer_.cancel();
   patience_.cancel();
+  sync_pause_.cancel();
 }
 
 // Tells the session where the partition stands.
@@ -147,11 +154,15 @@ void ReplicaFetcher::refresh(const TopicPartition& id, Followed& followed, Insta
     else
       watched_.erase(id);
   }
+  if (std::exchange(followed.awaits_sync, follower.awaits_sync()) != follower.awaits_sync()) {
+    if (syncing_ == 0) last_sync_ = now;
+    followed.awaits_sync ? ++syncing_ : --syncing_;
+  }
   const bool held_back = ready && is_held_back(id, followed, now);
   if (ready && !held_back) {
     const LogPosition& at = follower.position();
-    session_.want(
-        id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch(), at.cleaned, at.defended});
+    session_.want(id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch(), at.cleaned,
+                       at.defended, follower.synced_end().value_or(Offset(-1))});
     if (asking_ && !session_.asked(id)) wait_no_longer();
     return;
   }
@@ -218,6 +229,12 @@ void ReplicaFetcher::hold_back() {
     if (options_.quota->is_throttled(id)) refresh(id);
 }
 
+void ReplicaFetcher::round_or_pause() {
+  if (syncing_ == 0 || has_news_) return round();
+  const Duration pause = std::clamp((lane_.clock().now() - last_sync_) / 4, kMinSyncPause, kMaxSyncPause);
+  sync_pause_ = lane_.after(pause, [this] { round(); });
+}
+
 void ReplicaFetcher::round() {
   if (!asking_ && session_.empty()) responses_->due = SilentLeaders::kNothingDue;
   if (stopped_ || asking_ || appending_ > 0 || pause_ || session_.empty()) return;
@@ -225,6 +242,8 @@ void ReplicaFetcher::round() {
   const ReplicaFetchSession::Request wanted = session_.next();
   if (session_.empty() && wanted.forget.empty()) return;  // all have left before they were told
   asking_ = true;
+  has_news_ = false;
+  sync_pause_.cancel();
   // Large responses take their time while all partitions catch up.
   if (!connected_ || watched_.size() < partitions_.size())
     responses_->due = std::min(responses_->due.load(), lane_.clock().now() + from_ms(options_.max_wait_ms));
@@ -240,6 +259,7 @@ void ReplicaFetcher::round() {
 // wait only briefly.
 int32_t ReplicaFetcher::max_wait_ms() const {
   constexpr int64_t kMinWaitMs = 25;
+  if (syncing_ > 0) return 0;
   if (!joining_since_) return options_.max_wait_ms;
   const int64_t brief_ms = std::max(kMinWaitMs, to_ms(lane_.clock().now() - *joining_since_) / 2);
   return static_cast<int32_t>(std::min<int64_t>(brief_ms, options_.max_wait_ms));
@@ -266,6 +286,7 @@ ports::Kept<FetchRequest> ReplicaFetcher::request(const ReplicaFetchSession::Req
     partition.log_start_offset = point.log_start.value;
     partition.cleaned_offset = point.cleaned.value;
     partition.defended_offset = point.defended.value;
+    partition.synced_offset = point.synced.value;
     partition.partition_max_bytes = options_.partition_bytes;
   }
   for (const TopicPartition& id : wanted.forget) {
@@ -314,7 +335,7 @@ void ReplicaFetcher::on_response(Result<Response> response) {
   for (const auto& topic : message.responses)
     for (const auto& data : topic.partitions)
       take({topic.topic_id, PartitionId(data.partition_index)}, data, *response, now, batches);
-  if (batches.empty()) return round();
+  if (batches.empty()) return round_or_pause();
   appending_ += batches.size();  // the last one to finish starts the next round
   // Other lanes get theirs first, and append while this lane does.
   for (auto& batch : batches)
@@ -342,10 +363,14 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
       if (batch == batches.end() || (*batch)->lane != lane)
         batch = batches.insert(batch, std::make_shared<Batch>());
       (*batch)->lane = lane;
-      (*batch)->works.push_back(
-          {{id, epoch, {}},
-           {epoch, asked->offset, data.records ? data.records->bytes() : Bytes(), from.frame,
-            Offset(data.high_watermark), Offset(data.log_start_offset), Offset(data.removal_bound)}});
+      const Bytes records = data.records ? data.records->bytes() : Bytes();
+      const bool is_behind = !records.empty() && asked->offset < Offset(data.high_watermark);
+      has_news_ |= is_behind || std::ssize(records) >= options_.partition_bytes / 2;
+      (*batch)->works.push_back({{id, epoch, {}},
+                                 {epoch, asked->offset, records, from.frame, Offset(data.high_watermark),
+                                  Offset(data.log_start_offset), Offset(data.removal_bound),
+                                  from.message.takes_synced_offsets ? reports_of(lane) : nullptr,
+                                  is_behind && options_.in_quorum_isr && options_.in_quorum_isr(lane_, id)}});
       return;  // its place in the session is the same until it is known where it goes on
     }
     case Follower::Step::kTruncate:
@@ -414,7 +439,32 @@ void ReplicaFetcher::on_appended(const Batch& batch) {
   --appending_;
   const Instant now = lane_.clock().now();
   for (const Batch::Work& work : batch.works) apply(work.finished, now);
-  if (appending_ == 0) round();
+  if (appending_ == 0) round_or_pause();
+}
+
+const std::shared_ptr<SyncReports>& ReplicaFetcher::reports_of(size_t lane) {
+  sync_reports_.resize(all_.lanes());
+  if (!sync_reports_[lane]) {
+    sync_reports_[lane] = std::make_shared<SyncReports>(all_.lane(lane).lane(), lane_,
+                                                        [weak = weak_from_this()](const auto& reports) {
+                                                          if (const auto self = weak.lock())
+                                                            self->on_synced(reports);
+                                                        });
+  }
+  return sync_reports_[lane];
+}
+
+void ReplicaFetcher::on_synced(const std::vector<SyncReports::Synced>& reports) {
+  last_sync_ = lane_.clock().now();
+  for (const auto& [id, epoch, end] : reports) {
+    Followed* it = find(id);
+    if (!it) continue;
+    it->follower.on_synced(epoch, end);
+    if (it->follower.state() == Follower::State::kFetching)
+      refresh(id, *it, last_sync_);  // else its work will
+  }
+  has_news_ = true;
+  wake();
 }
 
 void ReplicaFetcher::on_worked(const Finished& finished) {
@@ -424,8 +474,10 @@ void ReplicaFetcher::on_worked(const Finished& finished) {
 void ReplicaFetcher::apply(const Finished& finished, Instant now) {
   Followed* it = find(finished.id);
   if (!it) return;
+  const Offset before = it->follower.position().end;
   it->follower.on_log(finished.epoch, finished.outcome.position, finished.outcome.error, now,
                       options_.backoff);
+  has_news_ |= it->follower.position().end != before && !it->follower.awaits_sync();
   refresh(finished.id, *it, now);
   if (finished.outcome.log_start_pending) await_log_start(finished.id, *it);
 }

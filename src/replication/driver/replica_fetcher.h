@@ -2,6 +2,9 @@
 // in a fetch session. What comes is appended on the partitions' lanes; once all that an answer brought is in the logs, the
 // next request tells the leader so. Cutting a log, and asking where the leader's lies, holds up only the one partition.
 //
+// Nor does a sync hold up a request, if the leader takes synced offsets. Meanwhile, no request waits at the leader, because the next
+// one must report the end of the sync at once. The fetcher asks again at that end, or after a short pause.
+//
 // A request that waits at the leader for something to come holds up partitions that it doesn't name: it is given up for
 // one that names all.
 //
@@ -20,6 +23,7 @@
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "replication/driver/silent_leaders.h"
+#include "replication/driver/sync_reports.h"
 #include "replication/follower.h"
 #include "replication/partition/partitions.h"
 #include "replication/replica_fetch_session.h"
@@ -71,7 +75,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     Follower follower;
     std::optional<Offset> leader_high_watermark{};  // as its last answer told
     bool awaits_log_start = false;
-    bool watched = false;  // it is in watched_
+    bool watched = false;      // it is in watched_
+    bool awaits_sync = false;  // it counts in syncing_
     io::Timer log_start_retry{};
   };
   struct Finished {  // work on a log
@@ -103,6 +108,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void on_appended(const Batch& batch);
   void apply(const Finished& finished, Instant now);
   void on_worked(const Finished& finished);
+  void on_synced(const std::vector<SyncReports::Synced>& reports);
+  const std::shared_ptr<SyncReports>& reports_of(size_t lane);
+  void round_or_pause();
   void await_log_start(const TopicPartition& id, Followed& followed);
   void on_log_start(const Finished& finished);
   // Runs on the partition's lane; its outcome comes back to `then`.
@@ -130,6 +138,11 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::shared_ptr<SilentLeaders::Responses> responses_ = std::make_shared<SilentLeaders::Responses>();
   bool asking_ = false;   // a request is under way
   size_t appending_ = 0;  // batches of its answer that aren't in the logs yet
+  std::vector<std::shared_ptr<SyncReports>> sync_reports_;  // by lane
+  size_t syncing_ = 0;     // partitions whose next acknowledgement waits for a sync
+  Instant last_sync_{};    // when one ended, or when they began to wait
+  bool has_news_ = false;  // for the leader, or the leader has more
+  io::Timer sync_pause_;
   bool waking_ = false;
   bool connected_ = false;  // the last fetch got a response
   bool failing_ = false;    // said so in the log

@@ -264,7 +264,7 @@ void ReplicaRoles::on_taken(Step& step, const TopicPartition& id, const Role& ro
 // A replica with flush.messages=1 stays eligible after a power loss, so it must not win an election with records that it could
 // still lose. No step waits for the flush. On the partition's lane; a flush that fails on a full disk may still have synced the records.
 void ReplicaRoles::report_after_flush(const TopicPartition& id, Partition& partition) {
-  partition.flush([this, id](const Status& flushed) {
+  partition.sync([this, id](const Status& flushed) {
     p_.lane.post([this, id, delay_ms = flushed ? 0 : kRetryAfterShortageMs] {
       if (!replicas_.is_closing()) late_reports_.add([this, id] { update_now(id); }, delay_ms);
     });

@@ -86,7 +86,7 @@ size_t DataDirectories::emptiest_root(std::span<const size_t> planned) const {
 }
 
 bool DataDirectories::fail_root(size_t index) {
-  journals_.stop(root(index).root());  // its logs are dropped without a flush
+  syncs_.stop_journal(root(index).root());  // its logs are dropped without a flush
   witness_.spoil(root(index).root() + " is offline");
   return !std::exchange(roots_[index].failed, true);
 }
@@ -291,7 +291,7 @@ void DataDirectories::write_checkpoint(size_t root, CheckpointKind kind, OffsetC
 
 void DataDirectories::close(Closing closing, Done done) {
   const size_t index = closing.root;
-  journals_.stop(root(index).root());
+  syncs_.stop_journal(root(index).root());
   auto logs = std::exchange(closing.logs, {});
   if (logs.empty() || roots_[index].failed) return write_last_files(std::move(closing), std::move(done));
   const auto report = [&lane = lane_, on_log_closed = closing.on_log_closed](size_t count) {

@@ -13,7 +13,7 @@
 #include "io/runtime.h"
 #include "log/log_directory.h"
 #include "replication/logs/crash_witness.h"
-#include "replication/logs/journals.h"
+#include "replication/logs/shared_syncs.h"
 
 namespace moldau {
 
@@ -33,8 +33,8 @@ class DataDirectories {
                   int recovery_threads, size_t missing = 0, CrashWitness witness = {});
 
   CrashWitness& witness() { return witness_; }
-  Journals& journals() { return journals_; }
-  const Journals& journals() const { return journals_; }
+  SharedSyncs& syncs() { return syncs_; }
+  const SharedSyncs& syncs() const { return syncs_; }
 
   // How many logs of one root are loaded at a time, from the next load on.
   void set_recovery_threads(int threads);
@@ -121,7 +121,7 @@ class DataDirectories {
   std::vector<Root> roots_;
   const size_t missing_;
   CrashWitness witness_;
-  Journals journals_;
+  SharedSyncs syncs_;
 };
 
 }  // namespace moldau

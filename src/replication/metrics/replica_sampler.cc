@@ -21,7 +21,7 @@ PartitionSample sample_partition(Partition& partition, WallMs late_before) {
       partition.leads() && log.producers().oldest_transaction_seen_ms().value_or(late_before) < late_before;
   if (!partition.leader() || !partition.leader()->uses_quorum()) return sample;
   for (const FollowerState& follower : partition.leader()->followers())
-    if (follower.verified) sample.followers.emplace_back(follower.id, follower.log_end);
+    if (follower.verified) sample.followers.emplace_back(follower.id, follower.fetched_end);
   return sample;
 }
 

@@ -83,6 +83,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Makes everything appended so far durable; `done` (may be empty) with the outcome. One at a time: calls
   // that come while one runs share the next, or get NOT_LEADER_OR_FOLLOWER if a cut comes first.
   void flush(LogOwner::Done done) { owner_.flush(std::move(done)); }
+  void sync(LogOwner::Done done) { owner_.sync(std::move(done)); }  // the same for the records alone
   // P9, for a move to another log directory; needs has_log(). `idle` runs once no work is under way. The log stays on the lane
   // and the partition keeps its role. Fetches get no records, append_own is refused, and retirement waits. Appends and offset lookups are queued.
   // Callers hold back a follower's calls with when_resumed.

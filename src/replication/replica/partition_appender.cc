@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <limits>
 #include <utility>
 
 #include "base/simulation_hooks.h"
@@ -85,9 +84,7 @@ std::optional<ports::AppendOutcome> PartitionAppender::append_or_queue(const App
 }
 
 bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
-  if (!appends_.empty() || owner_.paused() || owner_.options().rules.compression ||
-      owner_.options().log.flush_messages != std::numeric_limits<int64_t>::max())
-    return false;
+  if (!appends_.empty() || owner_.paused() || owner_.options().rules.compression) return false;
   std::array<uint8_t, kMaxWriteBytes> joined;
   const size_t room =
       std::min(joined.size(), static_cast<size_t>(owner_.options().log.segment_bytes / kMinWritesPerSegment));
@@ -128,9 +125,8 @@ bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
   const uint8_t* next = joined.data();
   for (BundledAppend& append : appends) {
     const BatchHeader batch(next);
+    note_appended({next, batch.size()});
     next += batch.size();
-    retriable_refusals_.on_appended({batch.producer_id(), batch.producer_epoch()});
-    refusals_.on_appended({batch.producer_id(), batch.producer_epoch()});
     const bool has_append_time = batch.timestamp_type() == TimestampType::kLogAppendTime;
     append.outcome = acknowledge(append.call,
                                  {.outcome = {.base_offset = batch.base_offset(),
@@ -304,19 +300,16 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
   }
   if (!appended && appended.error().code == ErrorCode::kOutOfOrderSequenceNumber) {
     // On that code librdkafka bumps its epoch, and then duplicates the unacknowledged batches of all its partitions.
-    if (const auto batch = SequencedBatch::of(batches); batch && retriable_refusals_.follows_refused(*batch))
+    if (const auto batch = SequencedBatch::of(batches); batch && may_follow_missing(*batch))
       appended = fail(ErrorCode::kNotEnoughReplicas,
-                      owner_.name() + " has refused an earlier batch; retry that one first");
+                      owner_.name() + " lacks an earlier batch; retry that one first");
   }
   if (!appended)
     return Written{.outcome = failed_append(missing_markers_.review(
                        std::move(appended).error(), BatchHeader(batches.data()), owner_, role_))};
   if (appended->needs_open) return std::nullopt;
   if (!appended->duplicate) {
-    if (const auto batch = SequencedBatch::of(batches)) {
-      refusals_.on_appended(batch->producer);
-      retriable_refusals_.on_appended(batch->producer);
-    }
+    note_appended(batches);
     const int64_t records = appended->last_offset - appended->first_offset + 1;
     count({.records = static_cast<uint64_t>(records), .bytes = static_cast<uint64_t>(appended->bytes)});
   }
@@ -325,6 +318,22 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
                   .log_append_time = appended->duplicate ? appended->duplicate_timestamp : valid.append_time,
                   .log_start = appended->log_start},
       .end = appended->last_offset + int64_t{1}};
+}
+
+// This leader has refused an earlier batch, or a former leader may have refused or lost one. The latter counts once, because the
+// producer then retries from its oldest batch.
+bool PartitionAppender::may_follow_missing(const SequencedBatch& batch) const {
+  if (retriable_refusals_.follows_refused(batch)) return true;
+  const ProducerEntry* known = log().producers().find(batch.producer.id);
+  const ProducerBatch* last = known ? known->last_batch() : nullptr;
+  return last && last->last_offset < epoch_start_ && !refusals_.has_refused(batch.producer);
+}
+
+void PartitionAppender::note_appended(Bytes batch) {
+  const auto sequenced = SequencedBatch::of(batch);
+  if (!sequenced) return;
+  refusals_.on_appended(*sequenced);
+  retriable_refusals_.on_appended(*sequenced);
 }
 
 // The log itself checks known producers, and that a transaction of version 2 starts with sequence number 0.

@@ -59,6 +59,7 @@ class PartitionAppender {
   void begin_epoch() {
     refusals_ = ProducerRefusals(host_.lane.clock().now());
     missing_markers_ = {};
+    epoch_start_ = log().log_end();
   }
   void abandon_waits() { appends_.abandon(role_.known_leader()); }
   // Forgets producers that have been idle for producer.id.expiration.ms.
@@ -81,6 +82,8 @@ class PartitionAppender {
   void finish_queued(Written written);
   std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);
   bool may_overtake(const AppendCall& call) const;
+  bool may_follow_missing(const SequencedBatch& batch) const;
+  void note_appended(Bytes batch);
   bool awaits_producer_state();
   void note_refusal(const AppendCall& call, ErrorCode error);
   std::optional<ports::AppendOutcome> acknowledge(const AppendCall& call, Written written,
@@ -93,6 +96,7 @@ class PartitionAppender {
   PartitionRole& role_;
   const PartitionCheckpoint& checkpoint_;
   metrics::ProduceTraffic traffic_;
+  Offset epoch_start_{0};
   AppendQueue appends_{host_.lane, host_.queued_append_bytes};
   ProducerRefusals refusals_;
   ProducerRefusals retriable_refusals_;  // also those from before this leader epoch

@@ -38,6 +38,13 @@ LogOwner::Operation restart_at(Offset start, TruncatedBatches batches = Truncate
   };
 }
 
+// The disk writes it while the replica catches up, so that the last sync is short.
+bool has_long_tail(Log& log) {
+  constexpr int64_t kLongTailBytes = 64 << 20;
+  return std::ranges::any_of(log.syncer().tails(),
+                             [](const JournalTail& tail) { return tail.length >= kLongTailBytes; });
+}
+
 bool has_only_markers(Bytes batches) {
   for (; !batches.empty(); batches = batches.subspan(BatchHeader(batches.data()).size()))
     if (is_legacy(batches) || !BatchHeader(batches.data()).is_control()) return false;
@@ -59,9 +66,13 @@ auto PartitionFollower::resume(LeaderEpoch epoch, Done done, Step step) {
 
 LogPosition PartitionFollower::position() const {
   const auto latest = log().leader_epochs().latest();
-  return {log().log_end(), latest ? latest->epoch : kNoLeaderEpoch,
-          std::min(log().log_start(), checkpoint_.log_start()), !owner_.must_flush_first(),
-          role_.compaction().report(log())};
+  return {log().log_end(),
+          latest ? latest->epoch : kNoLeaderEpoch,
+          std::min(log().log_start(), checkpoint_.log_start()),
+          !owner_.must_flush_first(),
+          role_.compaction().report(log()),
+          Offset(-1),
+          owner_.must_flush_first() && !defers_sync_};
 }
 
 PartitionFollower::Followed PartitionFollower::followed() const {
@@ -78,7 +89,17 @@ void PartitionFollower::durable_position(LeaderEpoch epoch, Done done) {
   when_flushed_ = [this, epoch, done = std::move(done)]() mutable {
     durable_position(epoch, std::move(done));
   };
-  owner_.flush();
+  has_unflushed_copy() ? owner_.flush() : owner_.sync();
+}
+
+void PartitionFollower::on_flushed() {
+  if (sync_listener_) {
+    const bool is_durable = !owner_.must_flush_first();
+    sync_listener_->on_synced(
+        {owner_.identity().id, listened_epoch_, log().log_end() - (is_durable ? 0 : log().unflushed())});
+    if (is_durable) sync_listener_ = nullptr;
+  }
+  if (when_flushed_) std::exchange(when_flushed_, {})();
 }
 
 void PartitionFollower::checkpointed_position(LeaderEpoch epoch, Done done) {
@@ -95,7 +116,7 @@ void PartitionFollower::checkpointed_position(LeaderEpoch epoch, Done done) {
 void PartitionFollower::append_fetched(Fetched fetched, Done done) {
   ASSERT(host_.lane.inside());
   if (!role_.follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-  if (fetched.offset < log().log_end() && (owner_.must_flush_first() || completes_copy(fetched))) {
+  if (fetched.offset != log().log_end() && (owner_.must_flush_first() || completes_copy(fetched))) {
     // It was appended before, and the flush failed, on a full disk say: what counts is that it becomes durable.
     fetched.records = {};
     return append_batches(std::move(fetched), OpenFiles::kInPool, std::move(done));
@@ -171,8 +192,21 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
   follow_offsets(fetched);
   if (completes_copy(fetched)) return flush_copy(fetched.epoch, std::move(done));
   if (!owner_.must_flush_first()) return done(followed());
-  // The next fetch tells the leader that this replica has it: durably, if that is demanded.
-  owner_.sync(resume(fetched.epoch, std::move(done), [this](Done then, const Status& synced) {
+  sync_appended(fetched, std::move(done));
+}
+
+// No acknowledgement waits for a replica that is behind the high watermark and outside the ISR. It syncs once it has caught up.
+void PartitionFollower::sync_appended(const Fetched& fetched, Done done) {
+  if (!fetched.sync_listener) return respond_when_synced(fetched.epoch, std::move(done));
+  sync_listener_ = fetched.sync_listener;
+  listened_epoch_ = fetched.epoch;
+  defers_sync_ = log().log_end() < fetched.high_watermark && !fetched.is_in_quorum_isr;
+  if (!defers_sync_ || has_long_tail(log())) owner_.sync();
+  done(followed());
+}
+
+void PartitionFollower::respond_when_synced(LeaderEpoch epoch, Done done) {
+  owner_.sync(resume(epoch, std::move(done), [this](Done then, const Status& synced) {
     then(synced ? followed() : Followed{.error = synced.error().code});
   }));
 }
@@ -445,7 +479,11 @@ void PartitionFollower::cut_done(Status status, Done done) {
     }
     role_.reset_high_watermark(role_.high_watermark());
     if (owner_.retiring()) followed.error = ErrorCode::kNotLeaderOrFollower;
-    owner_.release([&] { done(followed); });
+    owner_.release([&] {
+      // The fetcher takes the position after a truncation for durable.
+      if (followed.error != ErrorCode::kNone || followed.position.durable) return done(followed);
+      respond_when_synced(role_.epoch(), std::move(done));
+    });
   };
   checkpoint_.after_truncation(std::move(finish));
 }

@@ -21,6 +21,16 @@ class PartitionFollower {
     bool log_start_pending = false;  // position.start will rise once the checkpoint is written
   };
   using Done = std::move_only_function<void(Followed)>;
+  class SyncListener {
+   public:
+    struct Synced {
+      TopicPartition id;
+      LeaderEpoch epoch;
+      Offset end;
+    };
+    virtual ~SyncListener() = default;
+    virtual void on_synced(const Synced& synced) = 0;
+  };
   struct Fetched {
     LeaderEpoch epoch;
     Offset offset;  // where it was fetched from
@@ -29,6 +39,9 @@ class PartitionFollower {
     Offset high_watermark;
     Offset log_start;
     Offset removal_bound{-1};
+    // Null: the leader takes a fetch as the acknowledgement of all records before it, so `done` waits for their sync.
+    std::shared_ptr<SyncListener> sync_listener = nullptr;
+    bool is_in_quorum_isr = false;  // so it may be behind the high watermark
   };
   // The position of the first fetch, once the leader may be told of it (P6). It may first flush, or truncate for NoTailAfterAbsence.
   // `done` is dropped by the next call, or if the log ends or breaks.
@@ -48,9 +61,7 @@ class PartitionFollower {
   LogPosition position() const;
   bool has_unflushed_copy() const;  // its first fetch in a leader epoch may end a reassignment
   int64_t lag() const;              // behind the high watermark in the last response of the present leader
-  void on_flushed() {
-    if (when_flushed_) std::exchange(when_flushed_, {})();
-  }
+  void on_flushed();
   void drop_wait() { when_flushed_ = nullptr; }
 
  private:
@@ -59,6 +70,8 @@ class PartitionFollower {
   auto resume(LeaderEpoch epoch, Done done, Step step);
   Followed followed() const;
   bool completes_copy(const Fetched& fetched) const;
+  void sync_appended(const Fetched& fetched, Done done);
+  void respond_when_synced(LeaderEpoch epoch, Done done);
   void flush_copy(LeaderEpoch epoch, Done done);
   void follow_offsets(const Fetched& fetched);
   void advance_log_start(Offset start);
@@ -79,7 +92,10 @@ class PartitionFollower {
   PartitionRole& role_;
   PartitionMaintenance& maintenance_;
   PartitionCheckpoint& checkpoint_;
-  io::Task when_flushed_;                          // of durable_position: outlasts flushes that fail
+  io::Task when_flushed_;                        // of durable_position: outlasts flushes that fail
+  std::shared_ptr<SyncListener> sync_listener_;  // while records are not acknowledged
+  LeaderEpoch listened_epoch_ = kNoLeaderEpoch;
+  bool defers_sync_ = false;
   std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
   Instant next_check_{};  // before it, the leader gets no further request to check its log
   LeaderEpoch flushed_copy_in_ = kNoLeaderEpoch;

@@ -26,7 +26,7 @@
 
 namespace moldau {
 
-class Journal;
+class DirectorySyncs;
 class Partition;
 
 struct PartitionHost {
@@ -45,8 +45,8 @@ struct PartitionHost {
     const std::string_view path = log.directory();
     return directory_pool ? directory_pool(path.substr(0, path.rfind('/'))) : pool;
   }
-  // Unset, or null for a directory: its partitions sync their own files.
-  std::function<std::shared_ptr<Journal>(std::string_view log_directory)> journal_of{};
+  // Unset, or null for a directory: each of its partitions flushes by itself.
+  std::function<std::shared_ptr<DirectorySyncs>(std::string_view log_directory)> syncs_of{};
   std::map<Partition*, std::shared_ptr<Partition>> retiring{};  // until their last tasks have ended
   // A partition's log can't be written any more; called on the lane, perhaps more than once.
   std::function<void(const TopicPartition&, const Error&)> on_broken{};

@@ -19,13 +19,13 @@ PartitionLog::PartitionLog(PartitionHost& host, Identity identity, const TopicOp
 
 void PartitionLog::use_directory() {
   set_pool(host_.pool_of(log()));
-  if (host_.journal_of) set_journal(host_.journal_of(parent_directory(log().directory())));
+  if (host_.syncs_of) set_directory(host_.syncs_of(parent_directory(log().directory())));
 }
 
 void PartitionLog::set_options(const TopicOptions& options) {
   note_tier_event();  // this may turn tiering off
   options_ = options;
-  log().update_options(options_.log);
+  update_options(options_.log);
   if (log().unflushed() > 0) flush_within(options_.log.flush_ms);
 }
 

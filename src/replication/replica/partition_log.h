@@ -40,7 +40,7 @@ class PartitionLog : public LogOwner {
   std::string name() const { return identity_.text(); }
   const TopicOptions& options() const { return options_; }
   void set_options(const TopicOptions& options);
-  void use_directory();  // takes the pool and the journal of the log directory that the log is in now
+  void use_directory();  // takes the pool and the shared syncs of the log directory that the log is in now
 
   bool has_log() const { return attached() && !truncating() && !repairing(); }
   bool truncating() const { return held_for(Purpose::kTruncation); }  // P4

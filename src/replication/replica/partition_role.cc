@@ -57,7 +57,7 @@ void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
   if (leader_->high_watermark() != before) grown();
   if (new_epoch) watches_.release_fetches();
   review_members();
-  if (new_epoch && !leader_->is_durable()) owner_.flush();
+  if (new_epoch && !leader_->is_durable()) owner_.sync();
 }
 
 void PartitionRole::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
@@ -200,8 +200,9 @@ void PartitionRole::on_follower_fetch(const ports::FetchRequest& request, const 
       part.last_fetched_epoch != kNoLeaderEpoch && part.last_fetched_epoch < epoch_ &&
       !lists(leader_->isr(), request.replica->id))
     return;
-  auto effect = leader_->on_fetch({request.replica->id, request.replica->epoch, part.offset, part.log_start},
-                                  outcome.readable_end, host_.lane.clock().now());
+  auto effect = leader_->on_fetch(
+      {request.replica->id, request.replica->epoch, part.offset, part.log_start, part.synced_offset},
+      outcome.readable_end, host_.lane.clock().now());
   if (effect.error != ErrorCode::kNone)
     outcome = {.error = effect.error, .leader = known_leader()};
   else if (compaction_.on_fetch(log(), request.replica->id, part))

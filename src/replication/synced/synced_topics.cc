@@ -171,7 +171,7 @@ void SyncedTopics::flush_then_store(std::set<Uuid> added) {
     if (!partition.has_log() || partition.options().log.flush_messages > 1) *failed = true;
     if (*failed || partition.log().unflushed() == 0 || is_planted(PlantedBug::kListsUnflushedTopic))
       return next();
-    partition.flush([failed, next = std::move(next)](const Status& flushed) mutable {
+    partition.sync([failed, next = std::move(next)](const Status& flushed) mutable {
       if (!flushed) *failed = true;
       next();
     });

@@ -36,6 +36,17 @@ def no_batch_overtakes_a_refused_one(context):
 
 
 @case()
+def a_gap_is_retriable_once_at_a_new_leader(context):
+    broker = context.new_broker(kind="moldau").start()
+    rdkafka.create(broker, "t")
+    assert send(broker, 1, 0) == 0
+    broker.kill9()
+    broker.start()
+    wait_until(lambda: send(broker, 2, 0) == 0, 30, "a leader")
+    assert [send(broker, 1, sequence) for sequence in (2, 3, 1, 2, 4)] == [RETRY, RETRY, 0, 0, OUT_OF_ORDER]
+
+
+@case()
 def a_producer_continues_after_its_state_is_gone(context):
     broker = context.new_broker({"auto.create.topics.enable": "false"}).start()
     producer = rdkafka.producer(broker, enable_idempotence=True, batch_num_messages=1)

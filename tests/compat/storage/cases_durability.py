@@ -132,6 +132,7 @@ def a_producer_is_remembered(context):
         broker.start()
         answer = send(6)  # of earlier ones a snapshot tells nothing
         assert (answer["error_code"], answer["base_offset"]) == (0, 6), f"{end.__name__}: the retry: {answer}"
+        assert send(20)["error_code"] in (19, 45)  # Moldau first lets the producer retry a batch that the last leader may have lost
         assert send(20)["error_code"] == 45, "a gap is out of order"
     end = call(broker.port, "ListOffsets", 7, list_offsets(context.topic(), -1))["topics"][0]["partitions"][0]["offset"]
     assert end == 8, end

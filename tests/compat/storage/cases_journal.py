@@ -42,7 +42,6 @@ def create_synced(broker, topic):
 def journaling_node(context):
     broker, topic = context.new_broker(SMALL_JOURNAL).start(), context.topic()
     create_synced(broker, topic)
-    assert not journal_files(broker)
     write_until_journaled(broker, topic)
     return broker, topic
 
@@ -67,7 +66,7 @@ def the_journal_restores_records_and_a_clean_stop_removes_it(context):
     broker.start()
     assert rdkafka.read(broker, topic, offset + 1)[-1].value() == b"journaled"
     write_until_journaled(broker, topic)
-    assert len(journal_files(broker)) == 2
+    assert {path.parent for path in journal_files(broker)} >= {broker.data, broker.data / f"{topic}-0"}
     broker.stop()
     assert not journal_files(broker)
 

@@ -10,26 +10,18 @@
 namespace moldau {
 namespace {
 
-constexpr int64_t kMaxJournalCommitBytes = 1 << 20;
-constexpr int64_t kFreeSpacePerJournalByte = 8;  // on a small disk, the records need the space more
+constexpr int64_t kMaxJournalCommitBytes = 8 << 20;
+constexpr int64_t kKeptBufferBytes = 1 << 20;
 
 }  // namespace
 
-JournalFile::JournalFile(const JournalHeader& header)
-    : header_(header), buffer_(std::aligned_alloc(kJournalBlockBytes, kMaxJournalCommitBytes), std::free) {
-  ASSERT(buffer_ && header.file_bytes % (2 * kJournalBlockBytes) == 0);
-}
-
 io::IoResult<std::unique_ptr<JournalFile>> JournalFile::create(io::FileSystem& files, const std::string& root,
                                                                const JournalHeader& header) {
-  TRY_ASSIGN(const io::DiskSpace space, files.space(root));
-  if (space.usable_bytes / kFreeSpacePerJournalByte < header.file_bytes)
-    return std::unexpected(io::IoError{io::IoError::Kind::kNoSpace,
-                                       "moldau.journal.bytes exceeds an eighth of the free disk space"});
+  ASSERT(header.file_bytes % (2 * kJournalBlockBytes) == 0);
   const std::string temporary = root + "/" + std::string(kNewJournalFile);
   const std::string path = root + "/" + std::string(kJournalFile);
   auto journal = std::make_unique<JournalFile>(header);
-  auto made = journal->fill(files, temporary);
+  auto made = journal->write_headers(files, temporary);
   if (made) made = files.rename(temporary, path);
   if (!made) (void)files.remove(temporary);
   TRY(made);
@@ -38,12 +30,10 @@ io::IoResult<std::unique_ptr<JournalFile>> JournalFile::create(io::FileSystem& f
   return journal;
 }
 
-io::IoStatus JournalFile::fill(io::FileSystem& files, const std::string& path) {
+io::IoStatus JournalFile::write_headers(io::FileSystem& files, const std::string& path) {
   TRY(files.open(path, io::OpenMode::kTruncate));
   TRY_ASSIGN(const auto file, files.open(path, io::OpenMode::kDirect));
-  std::ranges::fill(buffer(header_.file_bytes), 0);
-  for (int64_t at = 0; at < header_.file_bytes; at += kMaxJournalCommitBytes)
-    TRY(file->write_at(at, Bytes(buffer(header_.file_bytes - at))));
+  file->allocate(0, header_.file_bytes);
   const MutableBytes block = buffer(kJournalBlockBytes);
   store_journal_header(header_, block);
   TRY(file->write_at(0, Bytes(block)));
@@ -51,14 +41,19 @@ io::IoStatus JournalFile::fill(io::FileSystem& files, const std::string& path) {
   return file->sync();
 }
 
-MutableBytes JournalFile::buffer(int64_t at_most) {
-  return {static_cast<uint8_t*>(buffer_.get()),
-          static_cast<size_t>(std::min(at_most, kMaxJournalCommitBytes))};
+MutableBytes JournalFile::buffer(int64_t bytes) {
+  if (const int64_t wanted = std::max(bytes, kKeptBufferBytes); wanted != buffer_bytes_) {
+    buffer_.reset(std::aligned_alloc(kJournalBlockBytes, static_cast<size_t>(wanted)));
+    buffer_bytes_ = wanted;
+    ASSERT(buffer_);
+  }
+  return {static_cast<uint8_t*>(buffer_.get()), static_cast<size_t>(bytes)};
 }
 
-JournalCommitBuilder JournalFile::begin_commit() {
+JournalCommitBuilder JournalFile::begin_commit(int64_t entry_bytes) {
+  const int64_t blocks = (kJournalCommitOverhead + entry_bytes + kJournalBlockBytes - 1) / kJournalBlockBytes;
   return JournalCommitBuilder(
-      buffer(half_bytes() - used_ - kJournalBlockBytes));  // one is for switch_halves()
+      buffer(std::min({blocks * kJournalBlockBytes, free_bytes(), kMaxJournalCommitBytes})));
 }
 
 io::IoResult<int64_t> JournalFile::commit(JournalCommitBuilder& builder) {
@@ -67,15 +62,18 @@ io::IoResult<int64_t> JournalFile::commit(JournalCommitBuilder& builder) {
   TRY(file_->write_at(kJournalBlockBytes + *pin_ % 2 * half_bytes() + used_, blocks));
   if (!is_planted(PlantedBug::kSkipsJournalSync)) TRY(file_->sync());
   used_ += std::ssize(blocks);
+  committed_oldest_needed_ = oldest_needed_;
   return std::ssize(blocks);
 }
 
 io::IoStatus JournalFile::switch_halves() {
-  ASSERT(can_switch(), "PinnedHalfStays");
+  ASSERT(previous_pin_.expired() && oldest_needed_ == first_of_half_, "PinnedHalfStays");
   if (*pin_ > 0) reached<"journal: wraps">();
-  oldest_needed_ = first_of_half_;
-  JournalCommitBuilder release(buffer(kJournalBlockBytes));  // ReleaseBeforeReuse
-  TRY(commit(release));
+  if (committed_oldest_needed_ <
+      oldest_needed_) {  // ReleaseBeforeReuse; mostly an earlier commit has said so
+    JournalCommitBuilder release(buffer(kJournalBlockBytes));
+    TRY(commit(release));
+  }
   previous_pin_ = std::exchange(pin_, std::make_shared<const int64_t>(*pin_ + 1));
   first_of_half_ = sequence_;
   used_ = 0;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/simulation_hooks.h"
-#include "io/overlapped_calls.h"
+#include "io/sync_group.h"
 #include "log/journal/journal_format.h"
 #include "log/manifest/manifest_format.h"
 #include "log/node_state/node_state.h"
@@ -16,7 +16,6 @@ namespace moldau {
 namespace {
 
 constexpr size_t kReplayWriteBytes = 16 << 10;  // on a full disk, writes up to this size may use the reserve
-constexpr size_t kReplayThreads = 16;           // each log needs two syncs
 
 std::string journal_path(const std::string& root, std::string_view name) {
   return root + "/" + std::string(name);
@@ -49,7 +48,7 @@ class MarkedLogs {
       if (io::IoStatus taken = take_entries_from(other); !taken) others = std::move(taken);
     }
     if (!unresolved_.empty()) TRY(others);  // otherwise another disk's fault does not matter
-    for (const auto& [log, token] : unresolved_) note_damage(log, "it is missing, or has no valid header");
+    for (const Marked& each : unresolved_) note_damage(each.log, "it is missing, or has no valid header");
     return {};
   }
 
@@ -60,14 +59,18 @@ class MarkedLogs {
     if (!file && file.error().kind == io::IoError::Kind::kNotFound) return {};
     TRY_ASSIGN(std::string bytes, files_.read_whole(path, kMaxJournalBytes));
     const JournalContent content = parse_journal(as_bytes(journals_.emplace_back(std::move(bytes))));
-    for (const auto& [log, token] : std::exchange(unresolved_, {})) {
-      const auto entries = content.entries.find(token);
-      if (entries != content.entries.end() && !is_closed(log, entries->second.front().place.segment))
-        marked_.emplace_back(log, entries->second);
-      if (entries == content.entries.end() && !is_token_of_journal(token, content.id))
-        unresolved_.emplace_back(log, token);
-      else if (!content.damage.empty())
-        note_damage(log, content.damage);
+    for (Marked& each : std::exchange(unresolved_, {})) {
+      const auto entries = content.entries.find(each.mark.token);
+      if (entries == content.entries.end() && !is_token_of_journal(each.mark.token, content.id)) {
+        unresolved_.push_back(std::move(each));
+        continue;
+      }
+      if (!content.damage.empty()) note_damage(each.log, content.damage);
+      if (entries == content.entries.end()) continue;
+      std::ranges::copy_if(entries->second, std::back_inserter(each.entries), [&](const JournalEntry& entry) {
+        return entry.place.segment >= each.mark.first_segment;
+      });
+      if (!each.entries.empty()) marked_.push_back(std::move(each));
     }
     return {};
   }
@@ -83,30 +86,33 @@ class MarkedLogs {
   }
 
   io::IoStatus replace_marks() {
-    for (const auto& [log, entries] : marked_) {
-      const JournalEntry& last = entries.back();
+    for (const Marked& each : marked_) {
+      const JournalEntry& last = each.entries.back();
       const ReplayedMark mark{last.end.offset, last.place.segment,
                               last.place.position + std::ssize(last.batches)};
-      const std::string directory = journal_path(root_, log + "/");
-      io::IoStatus renamed = files_.rename(directory + journal_mark_name(last.place.token),
-                                           directory + replayed_mark_name(last.place.token, mark));
+      io::IoStatus renamed = files_.rename(
+          each.path, journal_path(root_, each.log + "/" + replayed_mark_name(each.mark.token, mark)));
       if (!renamed && renamed.error().kind != io::IoError::Kind::kNoSpace) return renamed;
     }
     for (const std::string& mark : marks_) TRY(files_.remove_all(mark));
-    return io::call_overlapped(marks_.size(), threads_,
-                               [this](size_t i) { return files_.sync_dir(parent_directory(marks_[i])); });
+    return with_shared_syncs(
+        marks_, [](const std::string& mark) { return mark; },
+        [](const std::string& mark, io::SyncGroup& syncs) {
+          return syncs.add_directory(parent_directory(mark));
+        });
   }
 
   io::IoStatus write_segments() {
-    return io::call_overlapped(marked_.size(), threads_, [this](size_t i) {
-      return write_segment(marked_[i].first, marked_[i].second);
-    });
+    return with_shared_syncs(
+        marked_, [](const Marked& each) { return each.path; },
+        [this](const Marked& each, io::SyncGroup& syncs) { return write_log(each, syncs); });
   }
 
   std::map<std::string, OffsetAndEpoch> ends() const {
     std::map<std::string, OffsetAndEpoch> ends;
-    for (const auto& [log, entries] : marked_) {
-      const OffsetAndEpoch& end = entries.back().end;
+    for (const Marked& each : marked_) {
+      const std::string& log = each.log;
+      const OffsetAndEpoch& end = each.entries.back().end;
       if (!ends.contains(log) || ends[log].offset < end.offset) ends[log] = end;
     }
     return ends;
@@ -115,10 +121,23 @@ class MarkedLogs {
   const std::string& damage() const { return damage_; }
 
  private:
-  // Such a segment is synced, and may be compacted. Its mark can be left from an earlier copy of the directory.
-  bool is_closed(const std::string& log, Offset segment) const {
-    const auto manifest = manifests_.find(log);
-    return manifest != manifests_.end() && segment < manifest->second.last_segment;
+  struct Marked {
+    std::string log;
+    std::string path;  // of the mark
+    JournalMark mark;
+    Offset oldest_segment = kBeyondAnyOffset;  // that has a file
+    std::vector<JournalEntry> entries = {};
+  };
+
+  io::IoStatus with_shared_syncs(const auto& items, const auto& mark_of, const auto& call) {
+    io::SyncGroup group(files_, root_, items.size());
+    io::SyncGroup alone(files_);
+    std::vector<io::IoStatus> outcomes(items.size());
+    TRY(group.run(items.size(), [&](size_t i) {
+      outcomes[i] = call(items[i], group.covers(parent_directory(mark_of(items[i]))) ? group : alone);
+    }));
+    for (io::IoStatus& outcome : outcomes) TRY(std::move(outcome));
+    return {};
   }
 
   void note_damage(const std::string& log, const std::string& why) {
@@ -132,24 +151,49 @@ class MarkedLogs {
     if (!listed && listed.error().kind == io::IoError::Kind::kDenied)
       return {};  // if it is a log, loading it fails
     TRY_ASSIGN(const auto names, std::move(listed));
+    ManifestMark manifest;
+    Offset oldest_segment = kBeyondAnyOffset;
     for (const io::DirectoryEntry& file : names) {
-      if (const auto mark = parse_manifest_mark_name(file.name))
-        manifests_[log] = std::max(manifests_[log], *mark);
-      const auto token = parse_journal_mark_name(file.name);
-      if (!token) continue;
+      manifest = std::max(manifest, parse_manifest_mark_name(file.name).value_or(manifest));
+      if (file.name.ends_with(kLogSuffix))
+        oldest_segment = std::min(oldest_segment, offset_of_file_name(file.name).value_or(oldest_segment));
+    }
+    for (const io::DirectoryEntry& file : names) {
+      auto mark = parse_journal_mark_name(file.name);
+      if (!mark) continue;
+      // A closed segment is synced, and may be compacted. The mark can be left from an earlier copy of the directory.
+      mark->first_segment = std::max(mark->first_segment, manifest.last_segment);
       marks_.push_back(journal_path(root_, log + "/" + file.name));
-      unresolved_.emplace_back(log, *token);
+      unresolved_.push_back({log, marks_.back(), *mark, oldest_segment});
+    }
+    return {};
+  }
+
+  io::IoStatus write_log(const Marked& marked, io::SyncGroup& syncs) {
+    for (std::span<const JournalEntry> rest(marked.entries); !rest.empty();) {
+      const auto next =
+          std::ranges::upper_bound(rest, rest.front().place.segment, {},
+                                   [](const JournalEntry& entry) { return entry.place.segment; });
+      TRY(write_segment(marked, {rest.begin(), next}, syncs));
+      rest = {next, rest.end()};
     }
     return {};
   }
 
   // Also writes the bytes that seem to be there: the page cache may show what the disk lacks.
-  io::IoStatus write_segment(const std::string& log, const std::vector<JournalEntry>& entries) {
-    const std::string name = log + "/" + offset_file_name(entries.front().place.segment, kLogSuffix);
-    auto opened = files_.open(journal_path(root_, name), io::OpenMode::kReadWrite);
-    if (!opened && opened.error().kind == io::IoError::Kind::kNotFound)
-      return {};  // retention has deleted it
+  io::IoStatus write_segment(const Marked& marked, std::span<const JournalEntry> entries,
+                             io::SyncGroup& syncs) {
+    const std::string& log = marked.log;
+    const JournalPlace& first = entries.front().place;
+    const std::string name = log + "/" + offset_file_name(first.segment, kLogSuffix);
+    // The name of a new segment may be lost. Retention deletes from the oldest on, so it leaves no older one.
+    const bool is_new = first.segment > marked.oldest_segment;
+    auto opened =
+        files_.open(journal_path(root_, name),
+                    is_new && first.position == 0 ? io::OpenMode::kCreate : io::OpenMode::kReadWrite);
+    if (!opened && opened.error().kind == io::IoError::Kind::kNotFound) return {};
     TRY_ASSIGN(const auto segment, std::move(opened));
+    if (is_new) TRY(syncs.add_directory(journal_path(root_, log)));
     TRY_ASSIGN(int64_t size, segment->size());
     for (const JournalEntry& entry : entries) {
       const int64_t end = entry.place.position + std::ssize(entry.batches);
@@ -158,18 +202,15 @@ class MarkedLogs {
       TRY(write_journal_entry(entry, *segment));
       size = std::max(size, end);
     }
-    return segment->sync();
+    return syncs.add(*segment);
   }
 
   io::FileSystem& files_;
   std::string root_;
   std::list<std::string> journals_;  // the entries point into them
-  std::vector<std::pair<std::string, JournalToken>> unresolved_;
-  std::vector<std::pair<std::string, std::vector<JournalEntry>>> marked_;
+  std::vector<Marked> unresolved_, marked_;
   std::vector<std::string> marks_;
-  std::map<std::string, ManifestMark> manifests_;  // by log
   std::string damage_;
-  const size_t threads_ = files_.usable_threads(kReplayThreads);
   std::mutex damage_mutex_;
 };
 

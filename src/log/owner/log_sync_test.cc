@@ -3,8 +3,8 @@
 
 #include <random>
 
-#include "log/journal/driver/journal.h"
 #include "log/owner/log_owner.h"
+#include "log/sync/directory_syncs.h"
 #include "log/testdata/manual_runtime.h"
 #include "log/testdata/one_log.h"
 
@@ -22,10 +22,20 @@ class JournalBench {
     size_t acknowledged = 0;
   };
 
-  explicit JournalBench(int32_t segment_bytes = 1 << 20) : how{.options = {.segment_bytes = segment_bytes}} {
+  explicit JournalBench(int32_t segment_bytes = 1 << 20, int volume_percent = 0)
+      : how{.options = {.segment_bytes = segment_bytes}},
+        disk(test::fresh_disk(1, {.volume_percent = volume_percent})) {
+    how.options.flush_messages = 1;
     journal->set_allowed(true);
     for (size_t i = 0; i < kJournaledLogs; ++i) create(i);
-    append_to_all(2);  // the first creates the journal, and the second the marks
+    append_to_all(2);  // the first is too early for the marks
+    flush_all();
+  }
+
+  void flush_all() {
+    runtime.time += std::chrono::minutes(5);
+    for (int round = 0; round < 2; ++round) runtime.fire_timers();  // a mark first waits for other logs
+    runtime.finish();
   }
 
   void create(size_t i) {
@@ -34,7 +44,7 @@ class JournalBench {
         std::make_unique<LogOwner>(LogOwner::Parts{runtime, runtime, lines, cache, [](const Status&) {}},
                                    std::move(log).value()),
         {}};
-    replicas[i].owner->set_journal(journal);
+    replicas[i].owner->set_directory(syncs);
   }
 
   void append(size_t i, size_t bytes = 600, bool syncs = true) {
@@ -83,7 +93,10 @@ class JournalBench {
 
   void random_step(std::mt19937& dice) {
     const size_t i = dice() % kJournaledLogs, kind = dice() % 100;
-    if (kind >= 35) {
+    if (kind == 99) {
+      runtime.time += std::chrono::seconds(1);
+      runtime.fire_timers();
+    } else if (kind >= 35) {
       auto& tasks = kind < 75 ? runtime.posted : runtime.jobs;
       if (!tasks.empty()) test::ManualRuntime::run_one(tasks, kind < 75 ? 0 : dice() % tasks.size());
     } else if (replicas[i].owner->available()) {
@@ -126,12 +139,13 @@ class JournalBench {
 
   LogOpen how;
   test::Lines lines;
-  std::unique_ptr<sim::SimFileSystem> disk = test::fresh_disk(1);
+  std::unique_ptr<sim::SimFileSystem> disk;
   std::unique_ptr<LogDirectory> directory = start(*disk);
   test::ManualRuntime runtime;
   FileCache cache{16};
-  std::shared_ptr<Journal> journal =
-      std::make_shared<Journal>(Journal::Parts{*disk, runtime, lines, 1, test::kRoot, kMinJournalBytes, 77});
+  std::shared_ptr<DirectorySyncs> syncs = std::make_shared<DirectorySyncs>(
+      DirectorySyncs::Parts{*disk, runtime, runtime, lines, 1, test::kRoot, kMinJournalBytes, 77});
+  Journal* journal = &syncs->journal();
   std::array<Replica, kJournaledLogs> replicas;
 
  private:
@@ -155,10 +169,106 @@ TEST(JournalTest, LogsShareOneSync) {
   EXPECT_FALSE(*image->exists(kJournalPath));
 }
 
+int64_t syncs_of(const JournalBench& b) {
+  return b.disk->calls(sim::DiskCall::kSync) + b.disk->calls(sim::DiskCall::kSyncDir);
+}
+
+// Runs what is due, but leaves the pool's first `held` jobs alone.
+void finish_except(JournalBench& b, size_t held) {
+  while (b.runtime.jobs.size() > held || !b.runtime.posted.empty())
+    b.runtime.posted.empty() ? test::ManualRuntime::run_one(b.runtime.jobs, held)
+                             : test::ManualRuntime::run_one(b.runtime.posted, 0);
+}
+
+void run_posted(JournalBench& b) {
+  finish_except(b, SIZE_MAX);
+}
+
+TEST(JournalTest, ALargeAppendSyncsOnlyItsSegment) {
+  JournalBench b;
+  const int64_t before = syncs_of(b);
+  b.append(0, 200'000);
+  b.runtime.finish();
+  EXPECT_EQ(syncs_of(b), before + 1);
+  EXPECT_EQ(b.journal->counts().bytes.load(), 0U);
+  EXPECT_EQ(b.replicas[0].acknowledged, 3U);
+  b.expect_recovered(*b.without_unsynced());
+}
+
+TEST(JournalTest, AppendsOfLaterTurnsJoinTheCommitThatHasNotBegun) {
+  JournalBench b;
+  for (int i = 0; i < 3; ++i) b.append(0), run_posted(b);
+  b.runtime.finish();
+  EXPECT_EQ(b.journal->counts().commits.load(), 1U);
+  EXPECT_EQ(b.replicas[0].acknowledged, 5U);
+}
+
+TEST(JournalTest, NoAppendWaitsForTheFlushAfterARoll) {
+  for (const size_t bytes : {1000, 40'000}) {
+    JournalBench b(50'000);
+    b.append(0, 48'500);
+    b.runtime.finish();
+    b.append(0, bytes, false);
+    run_posted(b);
+    ASSERT_EQ(b.runtime.jobs.size(), 1U) << "the flush";
+    b.append(0);
+    finish_except(b, 1);
+    EXPECT_EQ(b.replicas[0].acknowledged, 5U);
+    EXPECT_EQ(b.journal->counts().commits.load(), bytes == 1000 ? 1U : 0U);
+    b.expect_recovered(*b.without_unsynced());
+  }
+}
+
+TEST(JournalTest, LogsShareTheSyncsOfAFullHalfAndOfAFlush) {
+  JournalBench b(1 << 20, 100);
+  const int64_t before = syncs_of(b);
+  b.append_to_all(8);
+  EXPECT_EQ(syncs_of(b), before + 8 + 1);
+  EXPECT_EQ(b.journal->usage().needed_bytes, 2 * kJournalBlockBytes);
+  b.flush_all();
+  EXPECT_LE(syncs_of(b), before + 8 + 1 + 4);
+  EXPECT_EQ(b.replicas[2].owner->log().recovery_point(), Offset(10));
+}
+
+TEST(JournalTest, AFailedSyncOfAFlushFailsTheSyncBesideIt) {
+  JournalBench b;
+  b.append(0, 200'000, false);
+  b.replicas[0].owner->flush();
+  b.append(0);
+  run_posted(b);
+  ASSERT_EQ(b.runtime.jobs.size(), 2U);
+  b.disk->inject({.call = sim::DiskCall::kSync, .path_part = ".log"});
+  b.runtime.finish();
+  EXPECT_EQ(b.replicas[0].acknowledged, 2U);
+}
+
+TEST(JournalTest, NoEntryFollowsOneThatWasRefused) {
+  JournalBench b;
+  b.append(0), run_posted(b);
+  b.append(0), run_posted(b);
+  b.disk->inject({.call = sim::DiskCall::kRead, .path_part = "t-0"});
+  b.cut_power_at_every_call(*b.disk);
+  b.runtime.finish();
+  EXPECT_EQ(b.journal->counts().entries.load(), 0U);
+  EXPECT_EQ(b.replicas[0].acknowledged, 4U);
+}
+
+TEST(JournalTest, ANearlyFullDiskGetsASmallerJournal) {
+  const auto disk = test::fresh_disk(1);
+  disk->set_capacity(1 << 20);
+  test::ManualRuntime runtime;
+  test::Lines lines;
+  const DirectorySyncs syncs({*disk, runtime, runtime, lines, 1, test::kRoot, 64 << 20, 77});
+  syncs.journal().set_allowed(true);
+  syncs.journal().when_created(runtime, [](bool created) { EXPECT_TRUE(created); });
+  runtime.finish();
+  EXPECT_EQ(syncs.journal().usage().file_bytes, 128 << 10);
+}
+
 TEST(JournalTest, PowerLossAtEveryDiskCall) {
-  for (uint32_t seed = 0; seed < 3; ++seed) {
+  for (uint32_t seed = 0; seed < 4; ++seed) {
     SCOPED_TRACE(seed);
-    JournalBench b(20'000);
+    JournalBench b(20'000, seed % 2 == 0 ? 0 : 100);
     b.cut_power_at_every_call(*b.disk);
     std::mt19937 dice(seed);
     for (int step = 0; step < 500; ++step) b.random_step(dice);
@@ -184,6 +294,7 @@ TEST(JournalTest, RecreatedLogGetsNoOldRecords) {
   b.retire(0);
   ASSERT_TRUE(b.directory->rename("t-0", LogDirectoryKind::kDelete, Uuid{3, 4}));
   b.create(0);
+  b.flush_all();
   b.append_to_all(2);
   b.expect_recovered(*b.without_unsynced());
 }
@@ -322,7 +433,16 @@ TEST(JournalTest, TheDurableEndSurvivesAPowerLossAtEveryDiskCallOfAStart) {
     EXPECT_TRUE(log->damage().contains(Offset(2)));
   };
   image->observe([&](sim::DiskCall, const std::string&) { expect_kept(); });
-  b.expect_recovered(*image);
+  {
+    const auto started = b.start(*image);
+    for (const FoundLog& found : started->found()) {
+      const auto log = started->load(found, b.how).value();
+      EXPECT_EQ(log->unflushed(), 0);
+      auto flush = log->prepare_flush(log->log_end());
+      flush->run();
+      EXPECT_TRUE(log->complete_flush(std::move(flush)));
+    }
+  }
   image->observe({});
   expect_kept();
   EXPECT_FALSE(image->after_power_loss(1, sim::Loss::kEverything)->tree().contains(".replayed."));
