@@ -8,9 +8,10 @@ import time
 import pytest
 from compat.copies.records import expect_served, try_write, write, write_many
 from compat.healing.power_loss import SYNCED, listed_topics
-from harness import share_groups
+from harness import released, share_groups
 from harness.batches import batch
 from harness.bodies import produce
+from harness.broker import MOLDAU
 from harness.cluster import Cluster, kill_together
 from harness.commands import moldau, moldau_json, receive
 from harness.coordinators import coordinator
@@ -117,6 +118,30 @@ def test_many_partitions_survive_a_power_loss_after_their_creation_and_after_a_s
     before = len(node.log.read_text())
     assert len(receive(node.start(), "t")) == partitions
     assert not re.findall(" (WARN|ERROR) .*|counts as unclean", node.log.read_text()[before:])
+
+
+@pytest.mark.timeout(5400)  # the first run builds the release
+@pytest.mark.parametrize("kind, writer", [*((kind, None) for kind in FILE_SYSTEMS), ("ext4", "0.5")])
+def test_small_and_large_synced_writes_survive_power_losses_across_rolls(context, kind, writer):
+    node, partitions, sizes = context.new_broker(PROPERTIES), 80, itertools.cycle([100, 3000, 20_000, 100, 60_000, 9000, 200_000])
+    context.close_at_end(LoopDisk(node, kind, megabytes=1000))
+    node.program = released.program(writer) if writer else MOLDAU
+    create_on(node.start(), "t", *[[1]] * partitions, configs=SYNCED | {"segment.bytes": str(1 << 20)})
+    for _ in range(3):
+        for partition in range(partitions):
+            wait_until(functools.partial(write, node, "t", b"x", partition=partition), 30, "a leader")
+        for size in itertools.islice(sizes, 17):
+            body = produce("t", b"")
+            records = batch([bytes(size)], int(time.time() * 1000))
+            body["topic_data"][0]["partition_data"] = [{"index": index, "records": records} for index in range(partitions)]
+            assert not any(each["error_code"] for each in node.call("Produce", 9, body)["responses"][0]["partition_responses"])
+        write(node, "t", b"last")
+        acknowledged = {path: path.read_bytes() for path in node.data.glob("t-*/*.log") if path.stat().st_size}
+        node.disk.cut_power()
+        node.program = MOLDAU
+        node.start()
+        assert [path for path, content in acknowledged.items() if path.read_bytes() != content] == []
+    assert len(acknowledged) > partitions and "replaying the journal" in node.log.read_text()
 
 
 @on_each_file_system
