@@ -3,6 +3,7 @@
 
   ./dev bench                     the default set, median of 3: within 20 minutes on 2 cores
   ./dev bench --headline          the README's figures and the main targets, beside a warm Kafka: about an hour
+  ./dev bench --synced            all figures of synced writes, one run each: 15 to 20 minutes
   ./dev bench --all               every figure, median of 5: hours
   ./dev bench produce             one figure or group, median of 5
   ./dev bench --runs 1 --secs 3   a quick look
@@ -15,6 +16,7 @@ Each Figure in figures*.py has its target. These are measured elsewhere:
   ./dev pytest -s -k admin_scrapes_ten_thousand_partitions   100 ms
 """
 import argparse
+import concurrent.futures
 import datetime
 import json
 import os
@@ -51,6 +53,7 @@ import figures_registry
 import figures_scale
 import figures_share
 import figures_synced
+import figures_synced_operations
 import figures_test_run
 import figures_throughput
 import figures_tier
@@ -64,21 +67,24 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
-           *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_throughput.FIGURES, *figures_mirror.FIGURES, *figures_test_run.FIGURES,
-           *figures_registry.FIGURES]
+           *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_synced_operations.FIGURES, *figures_throughput.FIGURES,
+           *figures_mirror.FIGURES, *figures_test_run.FIGURES, *figures_registry.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
-HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "slow-sync", "cluster-slow-sync", "app", "cluster-app", "small-heap",
+HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "cluster-slow-sync-100", "app", "cluster-app", "small-heap",
                 "cluster-secured", "throughput"]
-DEFAULT_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "synced", "cluster-synced", "app", "cluster-app", "run", "small", "counts",
-               "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
-# The default set measures these groups without Apache Kafka: its session timeouts and restarts would add five minutes.
-DEFAULT_WITHOUT_KAFKA = {"leader-kill", "leader-kill-controller"}
+SYNCED_SET = ["node-synced", "cluster-synced", "cluster-slow-sync", "cloud-volume", "synced-librdkafka", "synced-operations", "synced-waits",
+              "synced-catch-up"]
+DEFAULT_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "producers", "synced", "cluster-synced-100", "app", "cluster-app", "run",
+               "small", "counts", "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
+# The default set measures these groups without Apache Kafka: its starts, warm-ups and session timeouts would add six minutes.
+DEFAULT_WITHOUT_KAFKA = {"cluster-synced", "leader-kill", "leader-kill-controller"}
 
 def parse():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("names", nargs="*", help=f"figures: {', '.join(NAMES)}. The default set: {', '.join(DEFAULT_SET)}")
     p.add_argument("--all", action="store_true", help="every figure")
     p.add_argument("--headline", action="store_true", help=f"{', '.join(HEADLINE_SET)}, with --runs 3 --secs 20 --warmup 200")
+    p.add_argument("--synced", action="store_true", help=f"{', '.join(SYNCED_SET)}, with --runs 1 --secs 6 --warmup 10")
     p.add_argument("--only", action="append", default=[], metavar="NAME", help="the same as NAME")
     p.add_argument("--runs", type=int, help="runs of each; the median counts (5; in the default set 3)")
     p.add_argument("--secs", type=float, help="seconds of one run (10; in the default set 5)")
@@ -95,12 +101,12 @@ def parse():
     unknown = set(options.names) - set(NAMES)
     if unknown:
         p.error(f"no figure {sorted(unknown)}; there are {', '.join(NAMES)}")
-    choices = options.all + options.headline + bool(options.names)
+    choices = options.all + options.headline + options.synced + bool(options.names)
     if choices > 1:
-        p.error("give only one of names, --headline and --all")
+        p.error("give only one of names, --headline, --synced and --all")
     options.default_set = choices == 0
-    options.names = options.names or (NAMES if options.all else HEADLINE_SET if options.headline else DEFAULT_SET)
-    defaults = (3, 20, 200) if options.headline else (3, 5, 20) if options.default_set else (5, 10, 30)
+    options.names = options.names or (NAMES if options.all else HEADLINE_SET if options.headline else SYNCED_SET if options.synced else DEFAULT_SET)
+    defaults = (3, 20, 200) if options.headline else (1, 6, 10) if options.synced else (3, 5, 20) if options.default_set else (5, 10, 30)
     for key, default in zip(("runs", "secs", "warmup"), defaults):
         if getattr(options, key) is None:
             setattr(options, key, default)
@@ -111,6 +117,13 @@ def parse():
 def elapsed(secs):
     minutes, seconds = divmod(round(secs), 60)
     return f"{minutes}:{seconds:02}"
+
+def remove_data(folder):
+    """Many logs at once: a file system that is mounted with `discard` may wait for the device at each file."""
+    with concurrent.futures.ThreadPoolExecutor(32) as pool:
+        for log in list(folder.glob("**/data/*")):
+            pool.submit(shutil.rmtree, log, ignore_errors=True)
+    shutil.rmtree(folder, ignore_errors=True)
 
 def measure(options, folder, started):
     """Yields a row for each figure. A figure that fails does not end the run."""
@@ -129,7 +142,7 @@ def measure(options, folder, started):
             figures.stop_shared_kafka()
             figures.notes.append(f"Measuring {figure.name} failed.")
             row = {**summary(figure, {}), "failed": True}
-        shutil.rmtree(folder / figure.name, ignore_errors=True)
+        remove_data(folder / figure.name)
         yield row
 
 def summary(figure, runs):

@@ -49,9 +49,9 @@ def watch(subject: Any, secs: float) -> Window:
     return Window(start, time.time(), subject.cpu_seconds() - cpu, max(subject.resident_bytes()) / 1e6)
 
 
-def run_load(setting: Setting, subject: Any, nodes: int, client: Client) -> list[dict[str, float]]:
+def run_load(setting: Setting, subject: Any, nodes: int, client: Client, topic: str = TOPIC) -> list[dict[str, float]]:
     options = vars(setting.options)
-    with Application(client, subject.bootstrap, TOPIC, RATE, CONSUMERS, settings=getattr(subject, "client_settings", None)) as application:
+    with Application(client, subject.bootstrap, topic, RATE, CONSUMERS, settings=getattr(subject, "client_settings", None)) as application:
         time.sleep(client.warmup_s)
         jit.warm(setting, subject, time.sleep)
         windows = [watch(subject, options["secs"]) for _ in range(options["runs"])]

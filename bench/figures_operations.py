@@ -13,7 +13,8 @@ from figures_cluster import NODES, ClusterSubject
 from harness.batches import batch
 from harness.client import call
 from harness.processes import run
-from subjects import PROGRAMS, new_subject
+from slow_disks import SLOW
+from subjects import new_subject
 
 ALONE = 5000  # partitions on a single node
 PER_TOPIC = 1000
@@ -56,7 +57,7 @@ def write_to_each(port: int, topic: str, partitions: int) -> None:
 def run_node(name: str, folder: pathlib.Path, slow_syncs: bool) -> dict[str, float]:
     subject = new_subject(name, folder)
     if slow_syncs:
-        subject.broker.environment = {**os.environ, "LD_PRELOAD": str(PROGRAMS / "libslow_sync.so")}
+        SLOW.attach(subject.broker)
     try:
         subject.start()
         values = {"create": seconds_of(lambda: subject.create("t", ALONE))}
@@ -92,8 +93,9 @@ def one_node(setting: Setting) -> Runs:
 # ---- three nodes
 
 class LargeCluster:
-    def __init__(self, subject: Any, partitions: int) -> None:
+    def __init__(self, subject: Any, partitions: int, configs: dict[str, str] | None = None) -> None:
         self.subject, self.count = subject, partitions
+        self.configs = [{"name": key, "value": value} for key, value in (configs or {}).items()]
         self.topics = [f"large-{number}" for number in range(partitions // PER_TOPIC)]
 
     def partitions(self) -> dict[tuple[str, int], Partition]:
@@ -115,7 +117,7 @@ class LargeCluster:
         """Until each partition has a record of an idempotent producer on all replicas."""
         for topic in self.topics:
             response = call(self.subject.port, "CreateTopics", 7, {"timeout_ms": WITHIN_SECS * 1000, "topics": [
-                {"name": topic, "num_partitions": PER_TOPIC, "replication_factor": NODES}]})
+                {"name": topic, "num_partitions": PER_TOPIC, "replication_factor": NODES, "configs": self.configs}]})
             assert response["topics"][0]["error_code"] == 0, response
         records = batch([b"x"], int(time.time() * 1000), producer_id=1, producer_epoch=0, base_sequence=0)
         waiting = {(topic, index) for topic in self.topics for index in range(PER_TOPIC)}

@@ -1,83 +1,244 @@
-"""What flush.messages=1 costs 64 producers that each wait for one record of 1 KiB, on a partition of their own."""
+"""Moldau with flush.messages=1 and acks=all, beside a Kafka that does not sync and one that does.
+
+Only one system runs at a time. It is started once, for all loads that the selected figures need of it."""
 import dataclasses
 import functools
+import mmap
 import os
-from typing import Any
+import pathlib
+import shutil
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
 
+import figures_app
 import jit
+from app_client import LIBRDKAFKA
 from figures import Figure, Load, Runs, Setting, SharedRuns, loadgen, millions, single_nodes, with_cpu
-from figures_cluster import ClusterSubject
-from subjects import PROGRAMS, new_subject
+from figures_cluster import NODES, ClusterSubject
+from harness import rdkafka
+from slow_disks import CLOUD_VOLUME, SLOW, Disk
+from subjects import new_subject
 
-PRODUCERS = Load(["--mode", "produce", "--conns", 64, "--depth", 1, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1], millions,
-                 partitions=64)
-SYNCED = dataclasses.replace(PRODUCERS, topic={"flush.messages": "1"})
+Configs = dict[str, str]
+Values = dict[str, float]
+Measurement = Callable[[Setting, Any, Configs], list[Values]]  # of a running subject, on topics with these configs
+SYNCS = {"flush.messages": "1"}
+NO_SYNCS = {"flush.messages": str(2**63 - 1)}  # Kafka's default
+RECORD_BYTES = 1024
 
 
-def run_load(subject: Any, load: Load, secs: float) -> dict[str, float]:
+# ---- the loads
+
+def producers(count: int, in_flight: int, batch_records: int) -> Load:
+    return Load(["--mode", "produce", "--conns", count, "--depth", in_flight, "--batch-records", batch_records, "--record-bytes", RECORD_BYTES,
+                 "--acks", -1], millions, partitions=count)
+
+
+PRODUCERS = producers(64, 1, 1)
+SYNCED = dataclasses.replace(PRODUCERS, topic=SYNCS)
+TWELVE, HUNDRED, BULK = producers(12, 5, 16), producers(100, 1, 1), producers(12, 5, 512)
+
+
+def fresh_topic(subject: Any, partitions: int, configs: Configs) -> str:
     placement = {"leader": None} if isinstance(subject, ClusterSubject) else {}
-    topic = subject.fresh_topic(configs=load.topic, partitions=load.partitions, **placement)
-    result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs, warmup=1))
-    return {"rate": result["requests_per_s"], "p99": result["p99_ms"], "cpu": cpu / millions(result)}
+    topic: str = subject.fresh_topic(configs=configs, partitions=partitions, **placement)
+    os.sync()  # the removal of the last topic must not delay the measured syncs
+    return topic
 
 
-def run_both(subject: Any, secs: float) -> dict[str, float]:
-    plain, synced = run_load(subject, PRODUCERS, secs), run_load(subject, SYNCED, secs)
-    return {**plain, "synced": synced["rate"], "synced p99": synced["p99"], "share": synced["rate"] / plain["rate"]}
+def device_mb_per_s(folder: pathlib.Path, secs: float) -> float:
+    """Of direct, sequential writes to a new file, with one sync at the end."""
+    path, written = folder / "device", 0
+    with mmap.mmap(-1, 16 << 20) as block, open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_DIRECT), "wb", buffering=0) as file:
+        path.unlink()
+        block.write(os.urandom(len(block)))
+        began = time.monotonic()
+        while time.monotonic() - began < secs:
+            written += file.write(block)
+        os.fdatasync(file.fileno())
+        return written / 1e6 / (time.monotonic() - began)
 
 
-@SharedRuns
-def one_node(setting: Setting) -> Runs:
+def highest_rate(load: Load, setting: Setting, subject: Any, configs: Configs) -> list[Values]:
+    def run(secs: float) -> Values:
+        topic = fresh_topic(subject, load.partitions, configs)
+        values = {}
+        if load is BULK and subject.name == "moldau":
+            values["device"] = device_mb_per_s(setting.folder, secs)
+            os.sync()
+        result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
+        if values:
+            values["share"] = result["mb_per_s"] * len(subject.brokers) / values["device"]
+        return values | {"requests/s": result["requests_per_s"], "MB/s": result["mb_per_s"], "cpu": cpu / millions(result)}
     options = vars(setting.options)
-    runs: Runs = {}
-    with single_nodes(setting, setting.brokers()) as subjects:
-        for subject in subjects:
-            jit.warm(setting, subject, functools.partial(run_both, subject))
-        for subject in subjects * options["runs"]:
-            runs.setdefault(subject.name, []).append(run_both(subject, options["secs"]))
+    jit.warm(setting, subject, run)
+    return [run(options["secs"]) for _ in range(options["runs"])]
+
+
+twelve, hundred, bulk = (functools.partial(highest_rate, load) for load in (TWELVE, HUNDRED, BULK))
+
+
+def app(setting: Setting, subject: Any, configs: Configs) -> list[Values]:
+    topic = fresh_topic(subject, figures_app.PARTITIONS, configs)
+    runs: list[Values] = with_cpu(subject.cpu_seconds, lambda: figures_app.run_load(setting, subject, len(subject.brokers), LIBRDKAFKA, topic))[0]
     return runs
 
 
+def one_librdkafka(client_settings: dict[str, int], setting: Setting, subject: Any, configs: Configs) -> list[Values]:
+    """An idempotent producer keeps its queue full. The time ends with the last acknowledgement."""
+    def run(secs: float) -> Values:
+        topic, value, sent = fresh_topic(subject, 1, configs | {"max.message.bytes": str(8 << 20)}), os.urandom(RECORD_BYTES), 0
+        failures = []
+        producer = rdkafka.library().Producer({"bootstrap.servers": subject.bootstrap, "enable.idempotence": True, **client_settings,
+                                               "delivery.report.only.error": True, "on_delivery": lambda error, _: failures.append(error)})
+        producer.produce(topic, value)
+        producer.flush(60)  # it now has its connection and its producer id
+        began = time.monotonic()
+        while time.monotonic() - began < secs:
+            try:
+                producer.produce(topic, value)
+                sent += 1
+            except BufferError:
+                producer.poll(0.001)
+        assert producer.flush(120) == 0 and not failures, failures[:1]
+        return {"records/s": sent / (time.monotonic() - began)}
+    options = vars(setting.options)
+    return [run(options["secs"]) for _ in range(options["runs"])]
+
+
+# ---- the systems
+
+class System(NamedTuple):
+    name: str
+    nodes: int
+    disk: Disk | None = None
+
+    def subject(self, folder: pathlib.Path) -> Any:
+        """Not started yet."""
+        properties = {"log.initial.task.delay.ms": "1000"} if self.name == "kafka" else {}  # or it keeps deleted topics for its first 30 s
+        subject = new_subject(self.name, folder, properties) if self.nodes == 1 else ClusterSubject(self.name, folder, False, properties)
+        for broker in subject.brokers:
+            broker.formatted = False  # so that Moldau chooses the newest feature levels
+        if self.disk:
+            self.disk.attach(*subject.brokers)
+        return subject
+
+
+class Case(NamedTuple):
+    system: System
+    load: Measurement
+    syncs: bool
+
+
+results: dict[Case, list[Values]] = {}
+
+
+@dataclasses.dataclass
+class Columns:
+    """A figure's `measure`: one value of a case for each subject."""
+    cases: list[Case]
+    key: str
+
+    def __call__(self, setting: Setting) -> dict[str, list[float]]:
+        cases = [case for case in self.cases if case.system.name in setting.subjects]
+        for case in cases:
+            if case not in results:
+                measure_system(setting, case.system)
+        return {case.system.name: [run[self.key] for run in results[case]] for case in cases}
+
+
+def measure_system(setting: Setting, system: System) -> None:
+    wanted = {case: figure.name for figure in setting.selected if isinstance(figure.measure, Columns)
+              for case in figure.measure.cases if case.system == system}
+    results.update({case: [] for case in wanted})  # a failed measurement is not repeated
+    folder = setting.folder / system.name
+    subject = system.subject(folder)
+    try:
+        subject.start()
+        for case, name in wanted.items():
+            named = dataclasses.replace(setting, folder=folder / name)  # the note on a warm-up has the folder's name
+            named.folder.mkdir()
+            results[case] = case.load(named, subject, SYNCS if case.syncs else NO_SYNCS)
+    finally:
+        subject.stop()
+        shutil.rmtree(folder)
+
+
+def alone(nodes: int, load: Measurement, key: str, disk: Disk | None = None) -> Columns:
+    return Columns([Case(System("moldau", nodes, disk), load, True)], key)
+
+
+def beside_kafka(nodes: int, load: Measurement, key: str, disk: Disk | None = None, kafka_syncs: bool = False) -> Columns:
+    """Only Moldau has the `disk`."""
+    return Columns([*alone(nodes, load, key, disk).cases, Case(System("kafka", nodes), load, kafka_syncs)], key)
+
+
 @SharedRuns
-def three_nodes(setting: Setting) -> Runs:
-    if "moldau" not in setting.subjects:
-        return {}
-    options = vars(setting.options)
-    subject = ClusterSubject("moldau", setting.folder, formatted=False)
-    try:
-        subject.start()
-        return {"moldau": [run_both(subject, options["secs"]) for _ in range(options["runs"])]}
-    finally:
-        subject.stop()
+def unsynced(setting: Setting) -> Runs:
+    with single_nodes(setting, setting.brokers()) as subjects:
+        return {subject.name: highest_rate(PRODUCERS, setting, subject, {}) for subject in subjects}
 
 
-def on_slow_disks(nodes: int, setting: Setting) -> dict[str, list[float]]:
-    if "moldau" not in setting.subjects:
-        return {}
-    options = vars(setting.options)
-    subject: Any = new_subject("moldau", setting.folder) if nodes == 1 else ClusterSubject("moldau", setting.folder, formatted=False)
-    for broker in subject.brokers:
-        broker.formatted, broker.environment = False, {**os.environ, "LD_PRELOAD": str(PROGRAMS / "libslow_sync.so")}
-    try:
-        subject.start()
-        return {"moldau": [run_load(subject, SYNCED, options["secs"])["rate"] for _ in range(options["runs"])]}
-    finally:
-        subject.stop()
+# ---- the figures
+
+TITLES: dict[Measurement, str] = {
+    twelve: "12 producers, five batches of 16 KiB in flight each",
+    hundred: "100 producers, one record of 1 KiB in flight each",
+    bulk: "12 producers, five batches of 512 KiB in flight each",
+    app: "the load of `app`",
+}
+LIBRDKAFKA_SETTINGS: dict[str, dict[str, int]] = {
+    "small": {"linger.ms": 0, "batch.size": 16_384},
+    "medium": {"linger.ms": 5, "batch.size": 131_072},
+    "default": {},  # 5 and 1,000,000
+    "large": {"linger.ms": 20, "batch.size": 4_000_000, "message.max.bytes": 4_000_000},
+}
 
 
-TITLE = "64 producers on 64 partitions, one record of 1 KiB in flight each"
-node_figure = functools.partial(Figure, group="synced", shares_kafka=True)
-cluster_figure = functools.partial(Figure, group="cluster-synced")
+def on_own_disk(group: str, nodes: int, twelve_times: float, hundred_times: float, app_share: float, app_p99_ms: float | None) -> Iterator[Figure]:
+    """The last four are the targets. `app` comes last, when Kafka is warmest."""
+    where = "one node" if nodes == 1 else "three nodes, RF 3"
+
+    def pair(name: str, load: Measurement, what: str, unit: str, key: str, **target: Any) -> Iterator[Figure]:
+        yield Figure(f"{group}-{name}", f"{where}, only Moldau syncs: {TITLES[load]}: {what}", unit, beside_kafka(nodes, load, key), group=group,
+                     **target)
+        headline = (nodes, load) == (1, hundred)
+        yield Figure("synced" if headline else f"{group}-{name}-both", f"{where}, both sync: {TITLES[load]}: {what}", unit,
+                     beside_kafka(nodes, load, key, kafka_syncs=True), group=group, above_kafka=8 if headline else None)
+    yield from pair("12", twelve, "throughput", "MB/s", "MB/s", above_kafka=twelve_times)
+    yield from pair("100", hundred, "throughput", "requests/s", "requests/s", above_kafka=hundred_times)
+    yield from pair("bulk", bulk, "throughput", "MB/s", "MB/s")
+    yield Figure(f"{group}-bulk-device", "the device's sequential writes, before each of Moldau's runs", "MB/s", alone(nodes, bulk, "device"),
+                 group=group)
+    yield Figure(f"{group}-bulk-share", "what Moldau's replicas store together", "of the device's rate", alone(nodes, bulk, "share"), at_least=0.9,
+                 group=group)
+    yield from pair("app", app, "CPU", "µs/record", "cpu", share_of_kafka=app_share)
+    yield from pair("app-p99", app, "produce to consume, p99", "ms", "p99", at_most=app_p99_ms)
+
+
+def on_slow_disks() -> Iterator[Figure]:
+    rows: list[tuple[str, Measurement, str, str, str, dict[str, Any]]] = [
+        ("12", twelve, "throughput", "MB/s", "MB/s", {"above_kafka": 2}),
+        ("100", hundred, "throughput", "requests/s", "requests/s", {"above_kafka": 1.2}),
+        ("app-p99", app, "produce to consume, p99", "ms", "p99", {"at_most": 80})]
+    for name, load, what, unit, key, target in rows:
+        yield Figure(f"cluster-slow-sync-{name}", f"three nodes, RF 3, only Moldau syncs, each time 2 ms slower: {TITLES[load]}: {what}", unit,
+                     beside_kafka(NODES, load, key, SLOW), group="cluster-slow-sync", **target)
+    for name, load, what, unit, key, _ in rows:
+        yield Figure(f"cloud-volume-{name}", f"one node syncs to a volume of 3,000 operations/s and 125 MB/s: {TITLES[load]}: {what}", unit,
+                     alone(1, load, key, CLOUD_VOLUME), group="cloud-volume")
+    for name, settings in LIBRDKAFKA_SETTINGS.items():
+        shown = ", ".join(f"{key}={value}" for key, value in settings.items()) or "its defaults"
+        yield Figure(f"synced-librdkafka-{name}", f"each sync 2 ms slower: one idempotent librdkafka producer, one partition, 1 KiB, {shown}",
+                     "records/s", alone(1, functools.partial(one_librdkafka, settings), "records/s", SLOW), group="synced-librdkafka")
+
+
 FIGURES = [
-    node_figure("producers", f"{TITLE}: CPU", "µs/request", one_node.of("cpu"), share_of_kafka=0.25),
-    node_figure("producers-rate", "the same: throughput", "requests/s", one_node.of("rate")),
-    node_figure("synced", "the same with flush.messages=1: throughput", "requests/s", one_node.of("synced"), above_kafka=8),
-    node_figure("synced-share", "the same", "of the unsynced rate", one_node.of("share"), at_least=0.6),
-    node_figure("synced-p99", "the same: p99", "ms", one_node.of("synced p99")),
-    cluster_figure("cluster-producers-rate", f"three nodes, RF 3: {TITLE}", "requests/s", three_nodes.of("rate")),
-    cluster_figure("cluster-synced", "the same with flush.messages=1", "requests/s", three_nodes.of("synced")),
-    cluster_figure("cluster-synced-share", "the same", "of the unsynced rate", three_nodes.of("share"), at_least=0.5),
-    cluster_figure("cluster-synced-p99", "the same: p99", "ms", three_nodes.of("synced p99")),
-    Figure("slow-sync", "64 synced producers, each sync 2 ms slower", "requests/s", functools.partial(on_slow_disks, 1), at_least=17_000),
-    Figure("cluster-slow-sync", "the same on three nodes, RF 3", "requests/s", functools.partial(on_slow_disks, 3), at_least=8000),
+    Figure("producers", "64 producers on 64 partitions, one record of 1 KiB in flight each: CPU", "µs/request", unsynced.of("cpu"),
+           share_of_kafka=0.25, shares_kafka=True),
+    Figure("producers-rate", "the same: throughput", "requests/s", unsynced.of("requests/s"), group="producers", shares_kafka=True),
+    *on_own_disk("node-synced", 1, twelve_times=1.2, hundred_times=2, app_share=0.22, app_p99_ms=None),
+    *on_own_disk("cluster-synced", NODES, twelve_times=2.5, hundred_times=2, app_share=0.45, app_p99_ms=30),
+    *on_slow_disks(),
 ]

@@ -14,7 +14,7 @@ PANELS = {  # by figure: the title, and which values are better
     "app-memory": ("Memory under that load; Kafka has a 1 GiB heap", "lower"),
     "cluster-app": ("CPU for that load on three nodes", "lower"),
     "first": ("Empty directory to the first record", "lower"),
-    "synced": ("64 producers, every record synced", "higher"),
+    "synced": ("100 producers, every record synced", "higher"),
     "perf-steady": ("CPU under Kafka's perf tools", "lower"),
     "fetch-recent": ("CPU for reading recent writes", "lower"),
     "fetch-once": ("CPU for the first read of a backlog", "lower"),
