@@ -93,6 +93,7 @@ void PartitionFollower::durable_position(LeaderEpoch epoch, Done done) {
 }
 
 void PartitionFollower::on_flushed() {
+  if (!role_.follows(listened_epoch_)) sync_listener_ = nullptr;  // the log may have other records by now
   if (sync_listener_) {
     const bool is_durable = !owner_.must_flush_first();
     sync_listener_->on_synced(
