@@ -76,7 +76,8 @@ def repair_transfer(setting: Setting) -> dict[str, list[float]]:
     needed = 2.3 * PARTITION_BYTES
     assert shutil.disk_usage(setting.folder.parent).free > needed, f"needs {needed / 1e9:.0f} GB of disk; MOLDAU_REPAIR_GB sets the partition's size"
     with Context(None, setting.folder, "repair") as context:
-        cluster = Cluster(context, ["moldau"] * 2, overrides={"broker.session.timeout.ms": "60000", "replica.lag.time.max.ms": "60000"}).start()
+        cluster = Cluster(context, ["moldau"] * 2, overrides={"moldau.defaults": "kafka",
+                                                                  "broker.session.timeout.ms": "60000", "replica.lag.time.max.ms": "60000"}).start()
         leader, follower = cluster.brokers.values()
         create(cluster, "t", [1, 2], configs={"segment.bytes": str(SEGMENT_BYTES)})
         fill(leader.port, "t", PARTITION_BYTES)

@@ -19,7 +19,7 @@ kafka.as_shipped = True
 PROGRAMS = ROOT / "build" / "release" / "bench"
 PARTITIONS = 4
 # Deleted topics' files go at once: the next run must not write beside their removal.
-PROPERTIES = {"log.segment.delete.delay.ms": "100"}
+PROPERTIES = {"log.segment.delete.delay.ms": "100", "moldau.defaults": "kafka"}  # a figure with syncs sets them on its topic
 
 
 def measured_program():

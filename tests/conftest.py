@@ -73,7 +73,10 @@ def as_test(case):
 @pytest.fixture
 def context(request, run_folder, shared_kafka):
     """See harness/cases.py. pytest_pyfunc_call closes it, because a fixture does not see the test's error."""
-    return cases.Context(request.config.option, run_folder, re.sub(r"[^\w.-]+", "_", request.node.name), shared_kafka)
+    made = cases.Context(request.config.option, run_folder, re.sub(r"[^\w.-]+", "_", request.node.name), shared_kafka)
+    if request.path.parent.name == "wire":
+        made.use_kafka_defaults()
+    return made
 
 
 @pytest.hookimpl(wrapper=True)

@@ -191,7 +191,7 @@ INTRODUCTION = """\
 `./dev check --fix` generates this page from `schema/config`. [Configure a node](../deploy/configure.md) explains where
 values come from and how to change them. DescribeConfigs returns the same descriptions when a client requests documentation.
 
-Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds these keys:
+Keys, types, defaults and valid values are those of Apache Kafka 4.4, except for [a few safer defaults](defaults.md). Moldau adds these keys:
 
 | for | keys |
 | --- | --- |

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/defaults.h"
 #include "metadata/quorum_acks.h"
 
 namespace moldau::admin {
@@ -34,7 +35,8 @@ health::ClusterState cluster_state_of(const ClusterImage& image, health::QuorumV
     image.topic(id)->partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
       state.partitions.push_back({name, index.value, p.leader.value, p.replicas.to_vector(),
                                   p.isr.to_vector(), p.adding_replicas.to_vector(),
-                                  p.removing_replicas.to_vector(), min_isr, acks > 0 ? acks : -1});
+                                  p.removing_replicas.to_vector(), min_isr_for(min_isr, p),
+                                  acks > 0 ? acks : -1});
       state.partitions.back().has_eligible = !p.elr.empty();
       for (const int32_t replica : p.replicas.raw()) {
         const BrokerRegistration* broker = image.broker(BrokerId(replica));

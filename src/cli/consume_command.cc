@@ -228,8 +228,7 @@ void add_consume_action(CommandLine& line) {
   app.add_option_function<std::string>(
          "--share-group", [options](const std::string& name) { options->share_group = name; },
          "read as a member of this share group, and accept the printed records. The group's "
-         "share.auto.offset.reset "
-         "(default: latest) and share.isolation.level apply. --exit stops after 2 s without a record")
+         "share.auto.offset.reset and share.isolation.level apply. --exit stops after 2 s without a record")
       ->type_name("NAME")
       ->excludes("--group", "--partition", "--from", "--from-beginning", "--isolation");
   app.add_option(

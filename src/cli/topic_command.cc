@@ -398,7 +398,7 @@ void add_create(CommandLine& line) {
   app.add_option("-p,--partitions", options->partitions,
                  "the number of partitions; default: the brokers' num.partitions");
   app.add_option("-r,--replication-factor", options->replication_factor,
-                 "the number of replicas; default: the brokers' default.replication.factor")
+                 "the number of replicas; default: one on each broker, up to 3")
       ->check(CLI::Range(INT16_MIN, INT16_MAX).description(""));
   app.add_option("--replica-assignment", options->replicas,
                  "the brokers of each partition, as in 1:2,2:3; replaces -p and -r");

@@ -1,6 +1,7 @@
 #include "config/internal_topics.h"
 
 #include "base/assert.h"
+#include "config/defaults.h"
 #include "config/value.h"
 
 namespace moldau::config {
@@ -22,6 +23,19 @@ class Broker {
     return static_cast<Number>(*value);
   }
 
+  int16_t factor(const std::string& prefix) const {
+    const std::string key = prefix + "replication.factor";
+    return values_.defaults == Defaults::kKafka || values_.given.contains(key) ? number<int16_t>(key)
+                                                                               : int16_t{-1};
+  }
+  // A topic that is to grow keeps the default min ISR, which follows its replicas.
+  InternalTopic with_min_isr(const std::string& prefix, InternalTopic topic) const {
+    if (topic.replication_factor != -1 || values_.given.contains(prefix + "min.isr") ||
+        topic_min_isr(nullptr, values_) != kMinIsrByReplicas)
+      topic.configs.emplace_back(kMinIsr, text(prefix + "min.isr"));
+    return topic;
+  }
+
  private:
   const BrokerValues& values_;
 };
@@ -33,26 +47,26 @@ std::vector<InternalTopic> internal_topics(const BrokerValues& values) {
   return {
       {"__consumer_offsets",
        broker.number<int32_t>("offsets.topic.num.partitions"),
-       broker.number<int16_t>("offsets.topic.replication.factor"),
+       broker.factor("offsets.topic."),
        {{"cleanup.policy", "compact"},
         {"compression.type", "producer"},
         {"segment.bytes", broker.text("offsets.topic.segment.bytes")}}},
-      {"__transaction_state",
-       broker.number<int32_t>("transaction.state.log.num.partitions"),
-       broker.number<int16_t>("transaction.state.log.replication.factor"),
-       {{"unclean.leader.election.enable", "false"},
-        {"compression.type", "uncompressed"},
-        {"cleanup.policy", "compact"},
-        {"min.insync.replicas", broker.text("transaction.state.log.min.isr")},
-        {"segment.bytes", broker.text("transaction.state.log.segment.bytes")}}},
-      {"__share_group_state",
-       broker.number<int32_t>("share.coordinator.state.topic.num.partitions"),
-       broker.number<int16_t>("share.coordinator.state.topic.replication.factor"),
-       {{"cleanup.policy", "delete"},
-        {"compression.type", "producer"},
-        {"segment.bytes", broker.text("share.coordinator.state.topic.segment.bytes")},
-        {"min.insync.replicas", broker.text("share.coordinator.state.topic.min.isr")},
-        {"retention.ms", "-1"}}},
+      broker.with_min_isr("transaction.state.log.",
+                          {"__transaction_state",
+                           broker.number<int32_t>("transaction.state.log.num.partitions"),
+                           broker.factor("transaction.state.log."),
+                           {{"unclean.leader.election.enable", "false"},
+                            {"compression.type", "uncompressed"},
+                            {"cleanup.policy", "compact"},
+                            {"segment.bytes", broker.text("transaction.state.log.segment.bytes")}}}),
+      broker.with_min_isr("share.coordinator.state.topic.",
+                          {"__share_group_state",
+                           broker.number<int32_t>("share.coordinator.state.topic.num.partitions"),
+                           broker.factor("share.coordinator.state.topic."),
+                           {{"cleanup.policy", "delete"},
+                            {"compression.type", "producer"},
+                            {"segment.bytes", broker.text("share.coordinator.state.topic.segment.bytes")},
+                            {"retention.ms", "-1"}}}),
   };
 }
 

@@ -8,7 +8,7 @@ namespace moldau::config {
 struct InternalTopic {
   std::string_view name;
   int32_t num_partitions = 0;
-  int16_t replication_factor = 0;
+  int16_t replication_factor = 0;                            // -1: it follows the number of brokers
   std::vector<std::pair<std::string, std::string>> configs;  // the topic's own
 };
 

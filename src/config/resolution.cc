@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 
+#include "config/defaults.h"
 #include "config/value.h"
 
 namespace moldau::config {
@@ -75,9 +76,9 @@ const std::string* find_given(const Properties& given, std::string_view name) {
   return at == given.end() ? nullptr : &at->second;
 }
 
-std::optional<std::string_view> default_of(std::string_view name) {
+std::optional<std::string_view> default_of(std::string_view name, const BrokerValues& values) {
   const Key* key = find(broker_keys(), name);
-  return key ? key->default_value : std::nullopt;
+  return key ? default_in_force(*key, values) : std::nullopt;
 }
 
 // Calls visit(name, value, source) for each place in order of precedence until it returns true.
@@ -92,7 +93,7 @@ void visit_places(Names names, const BrokerValues& values, Visit&& visit) {
   for (std::string_view n : names)
     if (const std::string* v = find_given(values.given, n); v && visit(n, *v, Source::kStaticBroker)) return;
   for (std::string_view n : names)
-    if (const auto v = default_of(n); v && visit(n, *v, Source::kDefault)) return;
+    if (const auto v = default_of(n, values); v && visit(n, *v, Source::kDefault)) return;
 }
 
 // Whether a value that was set while the broker runs hides those of `name` in the places behind.
@@ -110,10 +111,10 @@ bool hides(const Values* place, std::string_view name) {
 std::optional<std::string_view> value_in_force(std::string_view name, const BrokerValues& values) {
   for (const Values* place : {values.own, values.shared}) {
     if (const std::string* v = find_dynamic(place, name)) return *v;
-    if (hides(place, name)) return default_of(name);
+    if (hides(place, name)) return default_of(name, values);
   }
   if (const std::string* v = find_given(values.given, name)) return *v;
-  return default_of(name);
+  return default_of(name, values);
 }
 
 // group.*.assignment.interval.ms is held between two other keys.
@@ -262,8 +263,7 @@ std::optional<std::string> resource_value(const Key& key, const std::string* own
                                           const BrokerValues& values) {
   if (own) return canonical(key.type, *own);
   if (auto found = fallback(key, values)) return adjusted(key, canonical(key.type, *found->value), values);
-  if (!key.default_value) return std::nullopt;
-  return std::string(*key.default_value);
+  return default_in_force(key, values).transform([](std::string_view value) { return std::string(value); });
 }
 
 std::map<std::string_view, std::string> topic_values(const Values* own, const BrokerValues& values) {

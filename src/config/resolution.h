@@ -2,7 +2,7 @@
 //
 // Of a broker's key, the first place that has it (KIP-226):
 //
-//   this broker, while it runs  ►  all brokers, while they run  ►  server.properties  ►  the default
+//   this broker, while it runs  ►  all brokers, while they run  ►  server.properties  ►  the default (defaults.h)
 //
 // Some keys are a family that sets one quantity in different units: log.retention.ms, .minutes, .hours;
 // log.roll.ms, .hours; log.roll.jitter.ms, .hours; log.flush.interval.ms, which falls back on
@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/defaults.h"
 #include "base/persistent_map.h"
 #include "config/keys.h"
 #include "config/properties.h"
@@ -31,6 +32,7 @@ struct BrokerValues {
   const Properties& given;         // server.properties
   const Values* own = nullptr;     // set for this broker while it runs; null: none
   const Values* shared = nullptr;  // set for all brokers while they run; null: none
+  Defaults defaults = Defaults::kKafka;
 };
 
 struct Setting {  // a place where a key has a value

@@ -281,8 +281,8 @@ TEST(InternalTopicsTest, HaveTheSettingsOfTheirBrokerKeys) {
                                         {"compression.type", "producer"},
                                         {"segment.bytes", "2097152"}}));
   EXPECT_EQ(topics[1].replication_factor, 3);
-  EXPECT_EQ(topics[1].configs[3], (std::pair<std::string, std::string>("min.insync.replicas", "2")));
-  EXPECT_EQ(topics[2].configs[4], (std::pair<std::string, std::string>("retention.ms", "-1")));
+  EXPECT_EQ(topics[1].configs[4], (std::pair<std::string, std::string>("min.insync.replicas", "2")));
+  EXPECT_EQ(topics[2].configs[3], (std::pair<std::string, std::string>("retention.ms", "-1")));
 }
 
 }  // namespace

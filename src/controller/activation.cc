@@ -1,5 +1,6 @@
 #include "controller/activation.h"
 
+#include "controller/configs/config_records.h"
 #include "controller/configs/eligible_leader_configs.h"
 #include "controller/registration_fields.h"
 #include "protocol/metadata/abort_transaction_record.h"
@@ -38,6 +39,16 @@ Status add_first_cluster_id(const ClusterImage& image, const ControllerOptions& 
     return fail(ErrorCode::kInconsistentClusterId, "no cluster id was given for the new cluster");
   records.add(protocol::ClusterIdRecord{.cluster_id = id}, 0);
   return {};
+}
+
+// No node is registered yet, so this one's file decides.
+void add_first_defaults(const ClusterImage& image, const ControllerOptions& options, RecordBuffer& records) {
+  Defaults defaults = options.defaults.min_isr > 0 ? Defaults::kMoldauExceptMinIsr : Defaults::kMoldau;
+  if (!options.defaults.accepts_moldau) defaults = Defaults::kKafka;
+  if (defaults != Defaults::kKafka)
+    add_config_record(records, kDefaultsResource, kDefaultsInForceKey, stored_name(defaults));
+  if (defaults != Defaults::kMoldau && image.feature_level(kEligibleLeaderReplicasFeature) > 0)
+    add_eligible_leader_configs(image, options, records);
 }
 
 // Another program may have raised metadata.version without it.
@@ -82,8 +93,7 @@ Result<Activation> plan_activation(const ImageReplay& state, const RecordBuffer&
     activation.records.add(protocol::BeginTransactionRecord{.name = "Bootstrap records"}, 0);
   for (size_t i = 0; i < bootstrap.size(); ++i) activation.records.add_framed(bootstrap[i]);
   if (version.cluster_id) TRY(add_first_cluster_id(image, options, new_cluster_id, activation.records));
-  if (image.feature_level(kEligibleLeaderReplicasFeature) > 0)
-    add_eligible_leader_configs(image, options, activation.records);
+  add_first_defaults(image, options, activation.records);
   if (version.transactions) activation.records.add(protocol::EndTransactionRecord{}, 0);
   activation.what = "the metadata log is empty; writing the bootstrap records (" +
                     std::to_string(bootstrap.size()) + ") at metadata.version " + std::string(version.name);
@@ -127,7 +137,7 @@ RecordBuffer plan_own_registration(const ClusterImage& image, const ControllerOp
   self.id = options.node_id;
   self.incarnation = options.incarnation;
   self.listeners = options.listeners;
-  for (const SupportedFeature& f : registered_features())
+  for (const SupportedFeature& f : registered_features(options.defaults))
     self.features[std::string(f.name)] = {f.min_level, f.max_level};
   const ControllerRegistration* known = image.controllers().find(options.node_id);
   if (image.metadata_version().controller_registration && !(known && *known == self))

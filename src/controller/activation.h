@@ -2,8 +2,8 @@
 // transaction that its predecessor left open.
 //
 //   Begin("Bootstrap records"), metadata.version, other features, End      in an empty log; before the end the
-//   cluster's id if metadata.version has a record for it (KIP-1262), and min.insync.replicas of the cluster if it has eligible
-//   leader replicas
+//   cluster's id if metadata.version has a record for it (KIP-1262), the defaults in force, and the cluster's
+//   min.insync.replicas if eligible leader replicas need one
 //   the cluster's id                                                      if it is missing from a log that should have it
 //   Abort("Controller failover")                                          if a transaction is open; then as
 //   above if still empty

@@ -38,7 +38,7 @@ class Filling {
       if (p.is_reassigning() || !p.has_leader()) continue;
       const int64_t active = std::ranges::count_if(
           p.replicas.raw(), [&](int32_t id) { return id >= 0 && view.image.is_active(BrokerId(id)); });
-      gaps_.push_back({active - min_isr, which});
+      gaps_.push_back({active - min_isr_for(min_isr, p), which});
     }
     std::ranges::make_heap(gaps_, std::greater());  // a pass takes only the first of them
   }
@@ -70,6 +70,17 @@ class Filling {
     return std::ranges::any_of(p.replicas.raw(), [](int32_t id) { return id < 0; });
   }
 
+  // The third replica raises a default min ISR, so it waits for a second one that is catching up.
+  bool would_stop_writes(const TopicImage& topic, const PartitionRegistration& p,
+                         const ReplicaList& filled) const {
+    const auto catches_up = [&](int32_t id) {
+      return id >= 0 && !p.isr.contains(BrokerId(id)) && view_.image.is_active(BrokerId(id));
+    };
+    return std::ssize(p.isr) < min_isr_for(kMinIsrByReplicas, filled, {}) &&
+           std::ranges::any_of(p.replicas.raw(), catches_up) &&
+           min_isr_in_force(view_.image, topic.name, view_.options) == kMinIsrByReplicas;
+  }
+
   bool assign(const TopicImage& topic, PartitionId index, const PartitionRegistration& p, BrokerId broker) {
     std::vector<int32_t> replicas;
     for (int32_t id : p.replicas.raw())
@@ -78,6 +89,7 @@ class Filling {
     for (int32_t id = -1; replicas.size() < p.replicas.size(); --id) replicas.push_back(id);
     PartitionTarget target = changes_.target(topic, index, p);
     target.assignment = ReplicaAssignment{ReplicaList(replicas), {}, {}};
+    if (would_stop_writes(topic, p, target.assignment->replicas)) return false;
     return changes_.apply(topic, target) == PartitionChanges::Outcome::kChanged;
   }
 

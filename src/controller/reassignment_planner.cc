@@ -1,7 +1,9 @@
 #include "controller/reassignment_planner.h"
 
 #include <algorithm>
+#include <set>
 
+#include "controller/configs/replica_goals.h"
 #include "controller/damage/damage_reports.h"
 #include "controller/partition/partition_changes.h"
 #include "controller/topic_assignment.h"
@@ -92,6 +94,7 @@ class Reassignments {
         answer.error_message = plan_.arena.keep(altered.error().message);
       }
     }
+    for (const Uuid& id : chosen_factors_) end_replica_goal(plan_.records, view_.image, id);
     return std::move(plan_);
   }
 
@@ -129,7 +132,9 @@ class Reassignments {
     target.assignment = ReplicaAssignment{
         ReplicaList(all), removing.empty() ? all_but(p.removing_replicas, replicas) : removing,
         adding.empty() ? p.adding_replicas : with_unfinished(adding, p)};
-    return apply(topic, target);
+    TRY(apply(topic, target));
+    if (replicas.size() != factor) chosen_factors_.insert(topic.id);
+    return {};
   }
 
   // A replica stays listed until it is in sync: that tells its broker to distrust a log from an earlier assignment.
@@ -192,6 +197,7 @@ class Reassignments {
   const AlterPartitionReassignmentsRequest& request_;
   Plan<AlterPartitionReassignmentsResponse> plan_;
   PartitionChanges changes_;
+  std::set<Uuid> chosen_factors_;  // the topics whose factor the request changes
 };
 
 void list_topic(const TopicImage& topic, const std::vector<int32_t>* indexes, Plan<ListResponse>& plan) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "controller/configs/replica_goals.h"
 #include "controller/partition/partition_changes.h"
 #include "controller/under_replicated.h"
 
@@ -128,6 +129,11 @@ Status validate_manual_assignment(const ClusterImage& image, std::span<const int
   return {};
 }
 
+bool has_replica_goal(const ControllerView& view, const CreatableTopic& topic) {
+  return topic.assignments.empty() && topic.replication_factor == -1 &&
+         gets_replica_goal(view.options, topic.name);
+}
+
 Result<std::vector<PartitionRegistration>> assign_new_topic(const ControllerView& view,
                                                             const CreatableTopic& topic,
                                                             const TopicConfigs& configs,
@@ -140,6 +146,14 @@ Result<std::vector<PartitionRegistration>> assign_new_topic(const ControllerView
     return fail(ErrorCode::kInvalidPartitions,
                 "Number of partitions was set to an invalid non-positive value.");
   const int32_t count = topic.num_partitions == -1 ? view.options.default_partitions : topic.num_partitions;
+  if (has_replica_goal(view, topic) && defaults_in_force(view.image) != Defaults::kKafka) {
+    TRY_ASSIGN(const auto placed, place_on_active(view, count, kDefaultReplicas, random));
+    std::vector<PartitionRegistration> partitions;
+    partitions.reserve(placed.size());
+    for (const std::vector<int32_t>& replicas : placed)
+      partitions.push_back(begin_partition(view.image, replicas));
+    return partitions;
+  }
   const int16_t factor =
       topic.replication_factor == -1 ? view.options.default_replication_factor : topic.replication_factor;
   return place(view, count, factor, min_isr_in_force(topic.name, configs, view.image, view.options), random);

@@ -11,6 +11,9 @@
 
 namespace moldau {
 
+// Whether nobody has chosen the new topic's factor. It then may get fewer than kDefaultReplicas.
+bool has_replica_goal(const ControllerView& view, const protocol::CreateTopicsRequest::CreatableTopic& topic);
+
 // By partition index, from 0; `configs` are the topic's. INVALID_REQUEST, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR or
 // INVALID_PARTITIONS.
 Result<std::vector<PartitionRegistration>> assign_new_topic(

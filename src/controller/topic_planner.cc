@@ -6,6 +6,7 @@
 
 #include "config/value.h"
 #include "controller/configs/quorum_opt_in.h"
+#include "controller/configs/replica_goals.h"
 #include "controller/configs/topic_configs.h"
 #include "controller/tiering/tiered_configs.h"
 #include "controller/topic_assignment.h"
@@ -46,6 +47,7 @@ class Creation {
     for (std::string_view name : duplicates_)
       add_error(name, {ErrorCode::kInvalidRequest, "Duplicate topic name."});
     for (auto& [name, error] : refused_) add_error(name, error);
+    for (const Uuid& id : growing_) set_replica_goal(plan_.records, id, kDefaultReplicas);
     if (request_.validate_only) plan_.records.clear();
     return std::move(plan_);
   }
@@ -145,6 +147,8 @@ class Creation {
       partition.leader_epoch = is_restore(topic) ? LeaderEpoch(topic.restore.leader_epoch) : first_epoch_;
     add_records(topic.name, id, configs, partitions);
     if (is_restore(topic)) begin_restore(topic);
+    if (has_replica_goal(view_, topic) && std::ssize(partitions.front().replicas) < kDefaultReplicas)
+      growing_.push_back(id);
     add_result(topic.name, id, configs, partitions);
     return {};
   }
@@ -246,7 +250,8 @@ class Creation {
     }
     result.num_partitions = static_cast<int32_t>(partitions.size());
     result.replication_factor = static_cast<int16_t>(partitions.front().replicas.size());
-    for (config::TopicSetting& config : settings_in_force(configs, view_.image, view_.options)) {
+    for (config::TopicSetting& config :
+         settings_in_force(configs, partitions.front(), view_.image, view_.options)) {
       auto& out = result.configs->emplace_back();
       out.name = config.key;
       out.value = std::nullopt;
@@ -269,6 +274,7 @@ class Creation {
   const LeaderEpoch first_epoch_;
   std::set<std::string_view> duplicates_;
   std::map<std::string_view, Error> refused_;
+  std::vector<Uuid> growing_;  // their records come last, and do not count towards the request's limit
   Plan<CreateTopicsResponse> plan_;
 };
 

@@ -66,6 +66,13 @@ Status check_replica_total(const ControllerView& view, int64_t replicas) {
   return fail(ErrorCode::kPolicyViolation, "Excessively large number of replicas per request.");
 }
 
+Result<Placed> place_on_active(const ControllerView& view, int32_t count, int16_t goal,
+                               RandomStream& random) {
+  const std::vector<UsableBroker> active = active_among(view.image, usable_brokers(view));
+  if (active.empty()) return unable(1, "All brokers are currently fenced or in controlled shutdown.");
+  return place(active, count, static_cast<int16_t>(std::min<int64_t>(goal, std::ssize(active))), random);
+}
+
 Result<Placed> place_new_partitions(const ControllerView& view, int32_t count, int16_t replication_factor,
                                     int32_t min_isr, RandomStream& random) {
   const std::vector<UsableBroker> usable = usable_brokers(view);
@@ -74,7 +81,8 @@ Result<Placed> place_new_partitions(const ControllerView& view, int32_t count, i
   const std::vector<UsableBroker> active = active_among(view.image, usable);
   if (active.empty())
     return unable(replication_factor, "All brokers are currently fenced or in controlled shutdown.");
-  const int32_t least = std::min<int32_t>(min_isr, replication_factor);
+  const int32_t least = std::min<int32_t>(
+      min_isr_for(min_isr, std::min<int64_t>(std::ssize(active), replication_factor)), replication_factor);
   const size_t wanted = static_cast<size_t>(replication_factor);
   if (active.size() >= wanted) {
     TRY_ASSIGN(Placed placed, place(usable, count, replication_factor, random));

@@ -27,6 +27,10 @@ inline constexpr int64_t kMaxReplicasPerRequest = 1'000'000;
 // POLICY_VIOLATION if a request that creates this many replicas exceeds the limit.
 Status check_replica_total(const ControllerView& view, int64_t replicas);
 
+// As below, on as many active brokers as there are, up to `goal`, and without placeholders.
+Result<std::vector<std::vector<int32_t>>> place_on_active(const ControllerView& view, int32_t count,
+                                                          int16_t goal, RandomStream& random);
+
 // For each of `count` partitions its replicas, the leader first. `min_isr` is the topic's min.insync.replicas.
 // Without the option, or with enough active brokers, exactly as placement.h. INVALID_REPLICATION_FACTOR with
 // too few brokers.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "metadata/defaults.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -30,11 +31,10 @@ bool is_subject_to_clear_elr(const ClusterImage& image, const PartitionRegistrat
 
 int32_t min_insync_replicas(const ClusterImage& image, std::string_view topic, BrokerId node,
                             int32_t configured) {
-  constexpr std::string_view kKey = "min.insync.replicas";
-  const std::string* text = image.config(ConfigType::kTopic, topic, kKey);
-  if (!text) text = image.config(ConfigType::kBroker, std::to_string(node.value), kKey);
-  if (!text) text = image.config(ConfigType::kBroker, "", kKey);
-  if (!text) return configured;
+  const std::string* text = image.config(ConfigType::kTopic, topic, kMinIsr);
+  if (!text) text = image.config(ConfigType::kBroker, std::to_string(node.value), kMinIsr);
+  if (!text) text = image.config(ConfigType::kBroker, "", kMinIsr);
+  if (!text) return defaults_in_force(image) == Defaults::kMoldau ? kMinIsrByReplicas : configured;
   // The value is stored as it was given: it may have blanks and a plus sign in front.
   const size_t first = std::min(text->find_first_of("0123456789"), text->size());
   std::from_chars(text->data() + first, text->data() + text->size(), configured);

@@ -18,7 +18,7 @@ int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic, 
 // Whether a ClearElrRecord for its topic changes the partition. Quorum acknowledgements exempt some.
 bool is_subject_to_clear_elr(const ClusterImage& image, const PartitionRegistration& partition);
 
-// The topic's min.insync.replicas as `node` applies it. `configured` is the value in that node's configuration file.
+// The topic's min.insync.replicas as `node` applies it, or kMinIsrByReplicas. `configured` is the value in that node's configuration file.
 int32_t min_insync_replicas(const ClusterImage& image, std::string_view topic, BrokerId node,
                             int32_t configured);
 

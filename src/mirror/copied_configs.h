@@ -1,5 +1,6 @@
 // The topic configurations that follow the source. Those about replication, flushing and tiering stay local.
 #pragma once
+#include <array>
 #include <vector>
 
 #include "config/properties.h"
@@ -8,6 +9,9 @@ namespace moldau::mirror {
 
 // A topic of Moldau shows this key only on request, and only during the pause.
 inline constexpr std::string_view kSourcePauseKey = "log.cleanup.paused";
+
+// A new copy gets the source's values of these where they are safer than this cluster's. They do not follow later changes.
+inline constexpr std::array<std::string_view, 2> kDurabilityKeys{"min.insync.replicas", "flush.messages"};
 
 std::vector<std::string_view> source_config_keys();  // to ask the source for
 // The local values for the source's effective ones. `given` has the operator's values, which replace only those that are invalid here.

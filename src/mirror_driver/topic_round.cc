@@ -141,8 +141,10 @@ class TopicRound final : public PollRound {
       asked_.insert(view_.topics.extract(view_.topics.begin()));
     if (asked_.empty()) return done_(std::exchange(findings_, {}));
     protocol::DescribeConfigsRequest request;
+    std::vector<std::string_view> keys = source_config_keys();
+    keys.insert(keys.end(), kDurabilityKeys.begin(), kDurabilityKeys.end());
     for (const auto& [name, topic] : asked_)
-      request.resources.push_back({static_cast<int8_t>(ConfigType::kTopic), name, source_config_keys()});
+      request.resources.push_back({static_cast<int8_t>(ConfigType::kTopic), name, keys});
     link_->ask(std::move(request), {1, 4}, [this, connections = link_->connections()](const auto& reply) {
       if (reply && link_->connections() == connections) return report(reply->message);
       if (!reply && reply.error().code == ErrorCode::kUnsupportedVersion) return report(without_configs());
@@ -179,6 +181,9 @@ class TopicRound final : public PollRound {
     configs = admit_configs(std::string(result.resource_name),
                             copied_configs(std::move(configs), context_.settings.topic_configs()));
     if (is_current(result.resource_name, source, configs)) return;
+    for (const auto& entry : result.configs)
+      if (entry.value && std::ranges::count(kDurabilityKeys, entry.name) > 0)
+        configs[std::string(entry.name)] = *entry.value;
     auto& topic = report.message.topics.emplace_back();
     topic = {result.resource_name,
              source.id,

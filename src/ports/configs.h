@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "config/resolution.h"
 #include "metadata/cluster_image.h"
+#include "metadata/defaults.h"
 
 namespace moldau::ports {
 
@@ -15,7 +16,7 @@ namespace moldau::ports {
 inline config::BrokerValues broker_values(const config::Properties& given, const ClusterImage& image,
                                           BrokerId node) {
   return {given, image.configs(ConfigType::kBroker, std::to_string(node.value)),
-          image.configs(ConfigType::kBroker, "")};
+          image.configs(ConfigType::kBroker, ""), defaults_in_force(image)};
 }
 
 struct LoggerLevel {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/defaults.h"
 #include "base/planted_bug.h"
 
 namespace moldau {
@@ -101,8 +102,15 @@ std::vector<BrokerId> Leader::maximal_isr() const {
   return all;
 }
 
+int32_t Leader::min_insync_replicas() const {
+  if (rules_.min_insync_replicas != kMinIsrByReplicas) return rules_.min_insync_replicas;
+  return min_isr_for(kMinIsrByReplicas, std::ranges::count_if(term_.replicas, [&](BrokerId id) {
+                       return id.value >= 0 && !lists(term_.adding, id);
+                     }));
+}
+
 size_t Leader::needed() const {
-  const int32_t configured = std::max({rules_.min_insync_replicas, rules_.quorum_required_acks, 1});
+  const int32_t configured = std::max(min_insync_replicas(), rules_.quorum_required_acks);
   return std::min(static_cast<size_t>(configured), followers_.size() + 1);
 }
 

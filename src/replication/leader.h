@@ -64,7 +64,7 @@ class Leader {
  public:
   using Term = LeaderTerm;
   struct Rules {
-    int32_t min_insync_replicas = 1;
+    int32_t min_insync_replicas = 1;              // or kMinIsrByReplicas
     Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
     int32_t quorum_required_acks = 0;             // 0: off
     bool shutting_down = false;                   // this broker is about to hand its partitions over
@@ -105,6 +105,7 @@ class Leader {
   // Where the log starts on all replicas that are alive.
   Offset low_watermark(Offset own_start) const;
 
+  int32_t min_insync_replicas() const;  // of this partition
   // Whether a produce with acks=-1 may be appended: min.insync.replicas counts, but never more replicas than there are.
   bool has_min_isr() const;
   // Whether what has become committed was so with enough replicas; otherwise NOT_ENOUGH_REPLICAS_AFTER_APPEND.

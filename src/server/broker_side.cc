@@ -9,6 +9,7 @@
 #include "base/planted_bug.h"
 #include "config/tier/tier_options.h"
 #include "config/value.h"
+#include "metadata/defaults.h"
 #include "metadata/healing_version.h"
 #include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
@@ -85,8 +86,10 @@ mirror::BrokerParts mirror_parts(const BrokerSide::Parts& parts, ports::GroupsPo
           parts.controller,
           groups,
           [&](io::Task done) {
-            api::create_missing_topics(parts.controller, parts.runtime.logger(), auto_create_options(options),
-                                       {.lane = &home}, {kConsumerOffsetsTopic}, std::move(done));
+            api::create_missing_topics(
+                parts.controller, parts.runtime.logger(), auto_create_options(options),
+                ports::broker_values(options.given, parts.follower.images().current(home), options.node_id),
+                {.lane = &home}, {kConsumerOffsetsTopic}, std::move(done));
           }};
 }
 
@@ -235,8 +238,10 @@ void BrokerSide::build_share_state() {
   share_coordinator_ =
       std::make_unique<share_state::Coordinator>(runtime_, *partitions_, options_.node_id, options);
   const auto create_topic = [this](io::Task done) {
-    api::create_missing_topics(parts_.controller, runtime_.logger(), auto_create_options(options_),
-                               {.lane = &home_}, {kShareGroupStateTopic}, std::move(done));
+    api::create_missing_topics(
+        parts_.controller, runtime_.logger(), auto_create_options(options_),
+        ports::broker_values(options_.given, parts_.follower.images().current(home_), options_.node_id),
+        {.lane = &home_}, {kShareGroupStateTopic}, std::move(done));
   };
   share_state_ = std::make_unique<share_state::Client>(share_state::Client::Parts{
       runtime_, *share_coordinator_, share_coordinator_->counts(), links_, options_.node_id,
@@ -247,8 +252,9 @@ void BrokerSide::build_share_delivery() {
   dead_letters_ = std::make_unique<share::DeadLetterSender>(share::DeadLetterSender::Parts{
       runtime_, *partitions_, parts_.controller, parts_.follower.images(), links_, options_.given,
       options_.node_id, options_.inter_broker_listener_name});
-  shares_ = std::make_unique<delivery::Shares>(delivery::Shares::Parts{
-      runtime_, *partitions_, parts_.follower.images(), *share_state_, *dead_letters_, options_.given});
+  shares_ = std::make_unique<delivery::Shares>(
+      delivery::Shares::Parts{runtime_, *partitions_, parts_.follower.images(), *share_state_, *dead_letters_,
+                              options_.given, options_.node_id});
 }
 
 // The other directories go on; without the metadata log, or without any, the node can't.
@@ -298,6 +304,7 @@ void BrokerSide::build_lifecycle() {
   lifecycle.incarnation = incarnation_;
   lifecycle.listeners = registered_listeners(options_, parts_.bound);
   lifecycle.has_tiered_store = tier_ != nullptr;
+  lifecycle.defaults = options_.defaults_wish();
   lifecycle.rack = options_.rack;
   for (size_t i = 0; i < directories_->roots(); ++i) lifecycle.log_dirs.push_back(directory_id(i));
   lifecycle.previous_epoch = assignment_->verdicts().previous_epoch();
@@ -459,8 +466,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     change.delta = std::make_shared<const ClusterDelta>(
         ClusterDelta::between(std::make_shared<const ClusterImage>(), *change.image));
   }
-  if (std::ranges::any_of(change.delta->configs,
-                          [](const auto& c) { return c.type == ConfigType::kBroker; })) {
+  if (std::ranges::any_of(change.delta->configs, bears_on_brokers)) {
     const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
     cleaner_->set_options(cleaner_options(values));
     assignment_->moves().set_options(move_options(values, options_.log_dirs.size()));

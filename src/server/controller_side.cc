@@ -29,6 +29,7 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
       .max_lifetime_ms = options.integer("delegation.token.max.lifetime.ms"),
       .expiry_time_ms = options.integer("delegation.token.expiry.time.ms"),
       .expiry_check_interval = from_ms(options.integer("delegation.token.expiry.check.interval.ms"))};
+  out.defaults = options.defaults_wish();
   out.broker_configs = options.given;
   for (const Voter& voter : options.voters) out.quorum.push_back(voter.id);
   out.incarnation = runtime.random().uuid();

@@ -13,6 +13,7 @@
 #include "coordinator/transaction/driver/transaction_metrics.h"
 #include "io/stall_watch.h"
 #include "log/removed/removed_batches_expiry.h"
+#include "metadata/defaults.h"
 #include "protocol/messages/api_versions.h"
 #include "raft/driver/metadata_log_server.h"
 #include "raft/driver/raft_directory.h"
@@ -373,9 +374,7 @@ Status Node::Core::on_commits_delivered() {
 void Node::Core::apply(ImageChange change, io::Task done) {
   // The first image comes when the log is read up to its high watermark. That is when Kafka's ACLs count as loaded.
   if (authorization_) authorization_->load(change.image->security().acls);
-  const bool changed = std::ranges::any_of(change.delta->configs, [](const ConfigResource& resource) {
-    return resource.type == ConfigType::kBroker;
-  });
+  const bool changed = std::ranges::any_of(change.delta->configs, bears_on_brokers);
   if (change.delta->client_quotas) clients_.quotas().set_client_quotas(change.image->client_quotas());
   if (changed || starting_)
     for (const std::string& warning : configs_->new_ignored_keys(*change.image))

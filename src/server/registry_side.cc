@@ -18,6 +18,7 @@ registry::Registry::Parts registry_parts(const RegistrySide::Parts& parts) {
     const authorizer::Sender sender{client.principal.type, client.principal.name, client.address.host};
     return registry::Permissions(authorization->decisions(lane).snapshot(), sender.requester());
   };
+  constexpr std::string_view kFactorKey = "offsets.topic.replication.factor";
   const NodeOptions& options = parts.options;
   return {parts.runtime,
           parts.partitions,
@@ -28,7 +29,7 @@ registry::Registry::Parts registry_parts(const RegistrySide::Parts& parts) {
           permissions_of,
           options.node_id,
           options.inter_broker_listener_name,
-          static_cast<int16_t>(options.integer("offsets.topic.replication.factor")),
+          static_cast<int16_t>(options.is_set(kFactorKey) ? options.integer(kFactorKey) : -1),
           options.registry_listener.has_value()};
 }
 

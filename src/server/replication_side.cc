@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/value.h"
+#include "metadata/defaults.h"
 #include "ports/configs.h"
 #include "replication/driver/image_brokers.h"
 
@@ -85,7 +86,7 @@ void ReplicationSide::apply(const ClusterImage& image, const ClusterDelta& delta
   }
   bool own = false;
   for (const ConfigResource& resource : delta.configs) {
-    own = own || resource.type == ConfigType::kBroker;
+    own = own || bears_on_brokers(resource);
     if (resource.type != ConfigType::kTopic) continue;
     if (const TopicImage* topic = image.topic(resource.name)) throttle(image, topic->id, resource.name);
   }

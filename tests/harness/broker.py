@@ -83,7 +83,8 @@ class Broker:
     def launch(self, path=None):
         """Begins to start; returns at once. `path`: a file to use instead of its properties."""
         command = self._command(path or self.write_properties())
-        self.process = Process([*self.wrapper, *command], self.log, cwd=self.folder, env=self.environment)
+        environment = {**(os.environ if self.environment is None else self.environment), "XDG_STATE_HOME": str(self.folder / "state")}
+        self.process = Process([*self.wrapper, *command], self.log, cwd=self.folder, env=environment)
 
     def start(self, within=90):
         """Ready when this returns."""

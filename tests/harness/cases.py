@@ -57,6 +57,7 @@ class Context:
         self._broker = None
         self._cluster = None
         self._own = []
+        self._has_kafka_defaults = False
         self._resources = contextlib.ExitStack()
 
     def __enter__(self):
@@ -95,7 +96,7 @@ class Context:
         """Four nodes, the first three of them controllers, too. A case may stop and kill them."""
         if self._cluster is None:
             inner = Context(self.options, self.folder, "default-cluster")
-            inner._own = self._own
+            inner._own, inner._has_kafka_defaults = self._own, self._has_kafka_defaults
             self._cluster = Cluster(inner, [self.options.broker] * 4, controller=None, only_brokers=1,
                                     properties={"enable.under.replicated.topic.creation": "true"}).start()
         return self._cluster
@@ -108,7 +109,13 @@ class Context:
         """Likewise, a node that is only a controller."""
         return self._add(CONTROLLERS[kind or self.options.broker](self.folder / folder, properties))
 
+    def use_kafka_defaults(self):
+        """For the nodes that the case makes from now on: it compares them with Apache Kafka, or is about logs that are not synced."""
+        self._has_kafka_defaults = True
+
     def _add(self, node):
+        if self._has_kafka_defaults and node.kind == "moldau":
+            node.properties.setdefault("moldau.defaults", "kafka")
         self._own.append(node)
         return node
 

@@ -59,6 +59,7 @@ text:
 - moldau.console.hosts
 - moldau.console.listener.name
 - moldau.console.proto.dir
+- moldau.defaults
 - moldau.log.format
 - moldau.mirror.sources.dir
 - moldau.schema.registry.listener

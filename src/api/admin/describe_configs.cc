@@ -11,6 +11,7 @@
 #include "api/services.h"
 #include "base/arena.h"
 #include "config/cleanup_pause.h"
+#include "config/defaults.h"
 #include "config/documentation.h"
 #include "config/resolution.h"
 #include "config/value.h"
@@ -175,20 +176,39 @@ class Description {
       if (!value && (key.name == kQuorumRequiredAcks || key.name == kQuorumAcksOptIn) &&
           is_internal_topic(name))
         continue;  // the default skips them
-      if (wants(key.name)) resource_key(key, value, source);
+      if (wants(key.name)) resource_key(key, name, value, source);
     }
   }
 
-  void resource_key(const Key& key, const std::string* own, Source source) {
-    if (key.internal && !own && !falls_back_on_a_set_key(key)) return;
-    Described described{key.name, &key, keep(config::resource_value(key, own, broker_))};
+  std::optional<std::string> value_of(const Key& key, std::string_view name, const std::string* own) const {
+    if (key.name == config::kDeadLetterTopicKey) return config::group_value(key.name, name, own, broker_);
+    if (key.name != kMinIsr || config::topic_min_isr(own, broker_) != kMinIsrByReplicas)
+      return config::resource_value(key, own, broker_);
+    int32_t highest = 1;
+    image_.topic(name)->partitions.for_each(
+        [&](PartitionId /*index*/, const PartitionRegistration& partition) {
+          highest = std::max(highest, min_isr_for(kMinIsrByReplicas, partition));
+        });
+    return std::to_string(highest);
+  }
+
+  void resource_key(const Key& key, std::string_view name, const std::string* own, Source source) {
+    if (key.internal && !own && !falls_back_on_a_set_key(key) && !differs_from_kafka(key)) return;
+    Described described{key.name, &key, keep(value_of(key, name, own))};
     if (!key.synonyms.empty())
       described.places = config::settings(key.synonyms.front().key, broker_);
     else if (source == Source::kGroup && key.default_value)
-      described.places = {{key.name, *key.default_value, Source::kDefault}};
+      described.places = {{key.name, keep(value_of(key, name, nullptr)).value_or(""), Source::kDefault}};
     if (own)
       described.places.insert(described.places.begin(), {key.name, described.value.value_or(""), source});
     add(described);
+  }
+
+  bool differs_from_kafka(const Key& key) const {
+    return std::ranges::any_of(key.synonyms, [&](const config::Synonym& synonym) {
+      const Key* of_broker = config::find_broker_key(synonym.key);
+      return of_broker && config::default_in_force(*of_broker, broker_) != of_broker->default_value;
+    });
   }
 
   bool falls_back_on_a_set_key(const Key& key) const {

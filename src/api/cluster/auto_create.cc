@@ -4,7 +4,9 @@
 
 #include "api/audit/audited_call.h"
 #include "api/services.h"
+#include "config/internal_topics.h"
 #include "metadata/topic_names.h"
+#include "ports/configs.h"
 #include "protocol/messages/create_topics.h"
 
 namespace moldau::api {
@@ -15,13 +17,17 @@ using protocol::CreateTopicsResponse;
 
 constexpr int16_t kRequestVersion = CreateTopicsRequest::kVersions.last;
 
-void add_topic(ports::Kept<CreateTopicsRequest>& request, const AutoCreateOptions& options,
-               std::string_view name) {
-  const auto internal = options.of_internal_topics.find(name);
-  const auto& settings =
-      internal == options.of_internal_topics.end() ? options.of_any_topic : internal->second;
+config::InternalTopic settings_of(std::string_view name, const AutoCreateOptions& options,
+                                  const config::BrokerValues& values) {
+  if (is_internal_topic(name))
+    for (config::InternalTopic& internal : config::internal_topics(values))
+      if (internal.name == name) return std::move(internal);
+  return {name, options.num_partitions, options.replication_factor, {}};
+}
+
+void add_topic(ports::Kept<CreateTopicsRequest>& request, const config::InternalTopic& settings) {
   auto& topic = request.message.topics.emplace_back();
-  topic.name = request.arena.keep(std::string(name));
+  topic.name = request.arena.keep(std::string(settings.name));
   topic.num_partitions = settings.num_partitions;
   topic.replication_factor = settings.replication_factor;
   for (const auto& [key, value] : settings.configs)
@@ -69,19 +75,21 @@ void log_outcome(io::Logger& logger, const Result<ports::Kept<CreateTopicsRespon
 
 void create_missing_topics(Services& services, ports::RequestContext context,
                            const std::vector<std::string_view>& names, io::Task done) {
-  create_missing_topics(services.controller, services.runtime.logger(), services.auto_create,
+  const config::BrokerValues values =
+      ports::broker_values(services.configs.given(), services.image(*context.lane), services.node.id);
+  create_missing_topics(services.controller, services.runtime.logger(), services.auto_create, values,
                         std::move(context), names, std::move(done), services.audit);
 }
 
 void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger,
-                           const AutoCreateOptions& options, ports::RequestContext context,
-                           const std::vector<std::string_view>& names, io::Task done,
-                           audit::AuditLog* audit) {
+                           const AutoCreateOptions& options, const config::BrokerValues& values,
+                           ports::RequestContext context, const std::vector<std::string_view>& names,
+                           io::Task done, audit::AuditLog* audit) {
   ports::Kept<CreateTopicsRequest> request;
   request.message.timeout_ms = options.request_timeout_ms;
   for (std::string_view name : names)
     if (name != kRemoteLogMetadataTopic)
-      add_topic(request, options, name);  // tiered/catalog knows its settings
+      add_topic(request, settings_of(name, options, values));  // tiered/catalog knows its settings
   context.version = kRequestVersion;
   controller.submit(context, std::move(request),
                     [&logger, audit, context,

@@ -1,10 +1,9 @@
 // Auto-creation of topics that a client asks Metadata for (auto.create.topics.enable).
 #pragma once
-#include <map>
-#include <string>
 #include <string_view>
 #include <vector>
 
+#include "config/resolution.h"
 #include "io/lane.h"
 #include "io/logger.h"
 #include "ports/controller.h"
@@ -18,16 +17,11 @@ namespace moldau::api {
 struct Services;
 
 struct AutoCreateOptions {
-  struct Settings {
-    int32_t num_partitions = -1;      // -1: the controller's default
-    int16_t replication_factor = -1;  // likewise
-    std::vector<std::pair<std::string, std::string>> configs;
-  };
-
-  bool enabled = true;    // auto.create.topics.enable
-  Settings of_any_topic;  // num.partitions and default.replication.factor, if they were set on this broker
-  std::map<std::string, Settings, std::less<>> of_internal_topics;  // from offsets.topic.* and the like
-  int32_t request_timeout_ms = 30000;                               // request.timeout.ms
+  bool enabled = true;                 // auto.create.topics.enable
+  int32_t num_partitions = -1;         // num.partitions; -1: the controller's default
+  int16_t replication_factor = -1;     // default.replication.factor, if this broker sets it
+  int32_t offsets_partitions = 1;      // offsets.topic.num.partitions
+  int32_t request_timeout_ms = 30000;  // request.timeout.ms
 };
 
 // Asks the controller for the topics, of legal names, one at least, for a client or for this broker itself. `done` runs on
@@ -37,8 +31,8 @@ struct AutoCreateOptions {
 void create_missing_topics(Services& services, ports::RequestContext context,
                            const std::vector<std::string_view>& names, io::Task done);
 void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger,
-                           const AutoCreateOptions& options, ports::RequestContext context,
-                           const std::vector<std::string_view>& names, io::Task done,
-                           audit::AuditLog* audit = nullptr);
+                           const AutoCreateOptions& options, const config::BrokerValues& values,
+                           ports::RequestContext context, const std::vector<std::string_view>& names,
+                           io::Task done, audit::AuditLog* audit = nullptr);
 
 }  // namespace moldau::api

@@ -294,15 +294,14 @@ TEST_F(AutoCreateTest, OnlyIfTheRequestAndTheBrokerAllowIt) {
 }
 
 TEST_F(AutoCreateTest, InternalTopicsHaveSettingsOfTheirOwn) {
-  bench.services.auto_create.of_any_topic = {3, 2, {}};
-  bench.services.auto_create.of_internal_topics["__consumer_offsets"] = {
-      50, 1, {{"cleanup.policy", "compact"}}};
+  bench.services.auto_create.num_partitions = 3;
+  bench.services.auto_create.replication_factor = 2;
   bench.send(request({"__consumer_offsets", "new"}), 12);
   const auto& topics = bench.controller.creations.at(0).request.message.topics;
   ASSERT_EQ(topics.size(), 2u);
   EXPECT_EQ(topics[0].num_partitions, 50);
-  EXPECT_EQ(topics[0].replication_factor, 1);
-  ASSERT_EQ(topics[0].configs.size(), 1u);
+  EXPECT_EQ(topics[0].replication_factor, 3);
+  ASSERT_EQ(topics[0].configs.size(), 3u);
   EXPECT_EQ(topics[0].configs[0].name, "cleanup.policy");
   EXPECT_EQ(topics[0].configs[0].value, "compact");
   EXPECT_EQ(topics[1].num_partitions, 3);

@@ -113,9 +113,7 @@ int32_t offsets_partition_of(const Services& services, const io::Lane& lane, std
   const TopicImage* topic = services.image(lane).topic(kConsumerOffsetsTopic);
   if (topic && !topic->partitions.empty())
     return services.broker->groups.partition_for(lane, *topic, group).value;
-  const auto& internal = services.auto_create.of_internal_topics;
-  const auto configured = internal.find(kConsumerOffsetsTopic);
-  return coordinator_partition(group, configured == internal.end() ? 1 : configured->second.num_partitions);
+  return coordinator_partition(group, services.auto_create.offsets_partitions);
 }
 
 // `errors` has a code for each partition of the request. Kafka's coordinator may send several markers of one producer, but reads

@@ -19,6 +19,7 @@ struct BrokerFacts {
   std::vector<std::string> dynamic_keys;  // set for this broker while it runs
   bool verifies_clients = false;          // a listener asks for client certificates
   bool tiers = false;
+  bool gets_moldau_defaults = false;  // its file does not set moldau.defaults
 };
 
 // From a node's properties file, and the metadata log that it names.

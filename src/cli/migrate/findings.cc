@@ -47,6 +47,13 @@ class Judge {
     check_configurations(&ConfigProblems::warnings, found_.warnings);
     for (const BrokerFacts& broker : facts_.brokers) check_dynamic_keys(broker);
     check_metadata_log();
+    if (!facts_.brokers.empty() && std::ranges::all_of(facts_.brokers, &BrokerFacts::gets_moldau_defaults))
+      warn("defaults",
+           "When the last Kafka node has gone, the keys that you have not set get Moldau's defaults. "
+           "Every record is synced before it is acknowledged, so writes wait for the disk. Partitions with "
+           "three replicas need two in sync, and new topics get three replicas. Share groups start at the "
+           "beginning and write dead letters. To keep Kafka's defaults, put moldau.defaults=kafka into the "
+           "nodes' files.");
     if (std::ranges::any_of(facts_.brokers, &BrokerFacts::verifies_clients))
       warn("client_certificates",
            "This check cannot see the clients' certificates. Unlike Kafka, Moldau refuses those that are "

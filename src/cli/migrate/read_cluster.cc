@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/ascii.h"
+#include "base/defaults.h"
 #include "client/admin/configs.h"
 #include "client/topics.h"
 #include "config/keys.h"
@@ -80,6 +81,8 @@ class FactReader {
           !equal_ignoring_case(entry.value.value_or("none"), "none"))
         broker.verifies_clients = true;
     }
+    broker.gets_moldau_defaults =
+        std::ranges::find(entries, kDefaultsKey, &ConfigEntry::name) == entries.end();
     // During a migration to KRaft, the bootstrap server may have moved already.
     if (settings.contains("zookeeper.connect") && !settings.contains("process.roles"))
       facts_.uses_zookeeper = true;

@@ -20,8 +20,6 @@ namespace moldau::cli::playground {
 namespace {
 
 constexpr std::string_view kPlaygroundProperties =
-    "default.replication.factor=3\n"
-    "min.insync.replicas=2\n"
     "remote.log.storage.system.enable=true\n"
     "rsm.config.storage.root=../bucket\n"
     "rlmm.config.remote.log.metadata.topic.num.partitions=3\n";

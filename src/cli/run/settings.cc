@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <charconv>
 
 #include "metadata/topic_names.h"
@@ -22,19 +21,15 @@ Result<WantedTopic> parse_wanted_topic(std::string_view text) {
 }
 
 std::string test_properties(int nodes) {
-  std::string text = fmt::format(
-      "default.replication.factor={0}\n"
-      "min.insync.replicas={1}\n"
-      "transaction.state.log.min.isr={1}\n"
-      "share.coordinator.state.topic.min.isr={1}\n"
+  std::string text =
+      "log.flush.interval.messages=9223372036854775807\n"  // the folder is deleted anyway
       "group.initial.rebalance.delay.ms=0\n"
       "group.streams.initial.rebalance.delay.ms=0\n"
       "moldau.disk.reserve.bytes=0\n"
       "moldau.fetch.max.wait.ms=100\n"  // librdkafka's first fetch names only one partition
-      "moldau.lanes=2\n",
-      nodes, std::min(nodes, 2));
+      "moldau.lanes=2\n";
   for (const char* topic : {"offsets.topic", "transaction.state.log", "share.coordinator.state.topic"})
-    text += fmt::format("{0}.num.partitions={1}\n{0}.replication.factor={1}\n", topic, nodes);
+    text += fmt::format("{}.num.partitions={}\n", topic, nodes);
   for (const char* kind : {"consumer", "share", "streams"})
     text += fmt::format(
         "group.{0}.heartbeat.interval.ms=200\n"

@@ -1,5 +1,6 @@
 #include "console/api/config_edits.h"
 
+#include "base/defaults.h"
 #include "config/cluster_keys.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
@@ -26,15 +27,16 @@ std::optional<std::string_view> read_only_reason(const config::Key& key, const E
     return "restart";
   if (needs_listener_prefix(key.name)) return "listener";
   if (!scope.is_one_broker && key.update == config::UpdateMode::kPerBroker) return "broker";
-  if (scope.is_one_broker && (is_cluster_key(key.name) || key.name == kQuorumRequiredAcks ||
-                              key.name == kQuorumAcksOptIn || is_min_isr_of_elr(key.name, scope)))
+  if (scope.is_one_broker &&
+      (is_cluster_key(key.name) || key.name == kDefaultsKey || key.name == kQuorumRequiredAcks ||
+       key.name == kQuorumAcksOptIn || is_min_isr_of_elr(key.name, scope)))
     return "cluster";
   if (key.name == kQuorumRequiredAcks && !scope.has_quorum_acks) return "feature";
   return std::nullopt;
 }
 
 bool is_removable(std::string_view key, const EditScope& scope) {
-  return !is_min_isr_of_elr(key, scope);
+  return !is_min_isr_of_elr(key, scope) || scope.has_default_min_isr;
 }
 
 }  // namespace moldau::console

@@ -12,6 +12,7 @@ struct EditScope {
   bool is_one_broker = true;  // false: the cluster's defaults
   bool runs_moldau = true;    // Apache Kafka can change more keys while it runs
   bool has_elr = true;
+  bool has_default_min_isr = false;  // the cluster needs no stored one
   bool has_quorum_acks = true;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/admin/configs.h"
+#include "config/defaults.h"
 #include "config/documentation.h"
 #include "config/ignored_keys.h"
 #include "console/api/config_edits.h"
@@ -11,6 +12,7 @@
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
 #include "metadata/cluster_image.h"
+#include "metadata/defaults.h"
 #include "metadata/features.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
@@ -96,14 +98,16 @@ Status send_config_change(client::Cluster& cluster, const client::ConfigResource
 }
 
 // DescribeConfigs lists only the cluster's defaults that are set.
-void add_unset_defaults(std::vector<client::ConfigEntry>& entries) {
+void add_unset_defaults(const ClusterImage& image, std::vector<client::ConfigEntry>& entries) {
+  const config::Properties no_file;
+  const config::BrokerValues values{.given = no_file, .defaults = defaults_in_force(image)};
   for (const config::Key& key : config::broker_keys()) {
     if (key.effect == config::Effect::kNone || read_only_reason(key, {.is_one_broker = false}) ||
         std::ranges::find(entries, key.name, &client::ConfigEntry::name) != entries.end())
       continue;
     client::ConfigEntry& entry = entries.emplace_back();
     entry.name = key.name;
-    entry.value = key.default_value;
+    entry.value = config::default_in_force(key, values);
     entry.source = config::Source::kDefault;
     entry.sensitive = key.type == config::Type::kPassword;
     entry.documentation = config::documentation(key);
@@ -120,8 +124,9 @@ Result<json::Object> get_broker_keys(const Call& call, std::optional<BrokerId> b
   const EditScope scope{.is_one_broker = broker.has_value(),
                         .runs_moldau = !registered || registered->features.contains(kMoldauFeature),
                         .has_elr = call.image.feature_level(kEligibleLeaderReplicasFeature) > 0,
+                        .has_default_min_isr = defaults_in_force(call.image) == Defaults::kMoldau,
                         .has_quorum_acks = call.image.feature_level(kQuorumAcksFeature) > 0};
-  if (!broker) add_unset_defaults(entries);
+  if (!broker) add_unset_defaults(call.image, entries);
   json::Array configs;
   for (const client::ConfigEntry& entry : entries) {
     json::Object shown = config_entry_to_json(entry);

@@ -10,6 +10,7 @@
 #include "controller/admin/config_validation.h"
 #include "controller/admin/min_isr_changes.h"
 #include "controller/admin/schemas_topic_rules.h"
+#include "controller/configs/config_records.h"
 #include "controller/configs/quorum_opt_in.h"
 #include "controller/configs/topic_configs.h"
 #include "metadata/quorum_acks.h"
@@ -22,8 +23,6 @@ namespace {
 
 using Change = std::pair<std::string, std::optional<std::string>>;  // a key and what it has then
 using Changes = std::vector<Change>;
-
-constexpr std::string_view kMinIsr = "min.insync.replicas";
 
 // What a request writes.
 struct Records {
@@ -146,12 +145,22 @@ class Resource {
                                .accepts_one_copy = sets_min_isr_1_ && names_quorum_acks_},
                               configs));
     for (size_t i = 0; i < configs.size(); ++i) records.configs.add_framed(configs[i]);
+    note_chosen_min_isr(records.configs);
     return {};
   }
 
  private:
   bool changes(std::string_view key) const {
     return std::ranges::find(changes_, key, &Change::first) != changes_.end();
+  }
+
+  // Otherwise a 1 would be taken for the one that Apache Kafka stores unasked (defaults_planner.h).
+  void note_chosen_min_isr(RecordBuffer& records) const {
+    if (which_ != ConfigResourceView{ConfigType::kBroker, ""} || !changes(kMinIsr)) return;
+    if (sets_min_isr_1_ && view_.options.defaults.accepts_moldau)
+      add_config_record(records, kDefaultsResource, kChosenMinIsrKey, "true");
+    else if (view_.image.config(kDefaultsResource.type, kDefaultsResource.name, kChosenMinIsrKey))
+      add_config_record(records, kDefaultsResource, kChosenMinIsrKey, std::nullopt);
   }
 
   // Whether this quorum.required.acks may let a leader commit with a smaller ISR. Otherwise the ELR stays true, and it may
@@ -208,7 +217,8 @@ class Resource {
 
   Status check_cluster_keys() const {
     for (const auto& [key, value] : changes_) {
-      if (which_.type != ConfigType::kBroker || !value || !is_cluster_key(key)) continue;
+      if (which_.type != ConfigType::kBroker || !value || !(is_cluster_key(key) || key == kDefaultsKey))
+        continue;
       if (!which_.name.empty())
         return invalid_config(key + " can't be set for one broker. Set it as the cluster's default.");
       // A broker of another release forwards the value unchecked.
@@ -228,7 +238,7 @@ class Resource {
       if (!which_.name.empty())
         return fail(ErrorCode::kInvalidConfig,
                     "Broker-level min.insync.replicas cannot be altered while ELR is enabled.");
-      if (!value)
+      if (!value && defaults_in_force(view_.image) != Defaults::kMoldau)
         return fail(ErrorCode::kInvalidConfig,
                     "Cluster-level min.insync.replicas cannot be removed while ELR is enabled.");
     }

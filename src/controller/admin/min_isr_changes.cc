@@ -53,9 +53,10 @@ Status MinIsrChanges::check_copies(std::string_view name, const ClusterImage& af
   std::optional<std::string> at_risk;
   each_affected_topic(after, name, [&](const TopicImage& topic) {
     if (at_risk || quorum_required_acks(before, topic.name) == 0) return;
-    if (min_isr_in_force(after, topic.name, view_.options) > 1) return;
+    const int32_t min_isr = min_isr_in_force(after, topic.name, view_.options);
+    if (min_isr > 1) return;
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
-      if (!at_risk && p.isr.size() <= 1 && p.isr.size() + p.elr.size() > 1)
+      if (!at_risk && min_isr_for(min_isr, p) == 1 && p.isr.size() <= 1 && p.isr.size() + p.elr.size() > 1)
         at_risk = fmt::format("{}-{}", topic.name, index.value);
     });
   });
@@ -81,7 +82,7 @@ MinIsrChanges::Elrs MinIsrChanges::review(const Change& change) const {
                                  quorum_required_acks(*after_, topic.name) == 0;
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
       if (p.elr.empty() || !is_subject_to_clear_elr(*after_, p)) return;
-      if (std::cmp_greater_equal(p.isr.size(), min_isr))
+      if (std::cmp_greater_equal(p.isr.size(), min_isr_for(min_isr, p)))
         out.invalid.push_back({topic.id, index});
       else if (!clears_as_kafka)
         out.must_keep_some = true;

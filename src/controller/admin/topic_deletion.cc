@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "controller/configs/replica_goals.h"
 #include "controller/tiering/tiered_configs.h"
 #include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
@@ -40,6 +41,7 @@ class Deletion {
         continue;
       }
       plan_.records.add(protocol::RemoveTopicRecord{.topic_id = id}, 0);
+      end_replica_goal(plan_.records, view_.image, id);
       answer(name, id);
     }
     return std::move(plan_);

@@ -12,7 +12,7 @@ void add_eligible_leader_configs(const ClusterImage& image, const ControllerOpti
                                  RecordBuffer& records) {
   protocol::ConfigRecord record{.resource_type = static_cast<int8_t>(ConfigType::kBroker), .name = kMinIsr};
   const ConfigValues* of_cluster = image.configs().find(ConfigResourceView{ConfigType::kBroker, ""});
-  if (!of_cluster || !of_cluster->contains(kMinIsr)) {
+  if ((!of_cluster || !of_cluster->contains(kMinIsr)) && defaults_in_force(image) != Defaults::kMoldau) {
     const auto at = options.broker_configs.find(kMinIsr);
     record.value = at == options.broker_configs.end() ? kMinIsrByDefault : std::string_view(at->second);
     records.add(record, 0);

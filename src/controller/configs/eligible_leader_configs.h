@@ -8,7 +8,7 @@
 namespace moldau {
 
 // ConfigRecords that go before the feature's level: the cluster's own value as this node's file has it, unless the image has
-// one, and the end of each broker's.
+// one or needs none (Defaults::kMoldau), and the end of each broker's.
 void add_eligible_leader_configs(const ClusterImage& image, const ControllerOptions& options,
                                  RecordBuffer& records);
 

@@ -1,5 +1,6 @@
 #include "controller/configs/topic_configs.h"
 
+#include "config/defaults.h"
 #include "config/value.h"
 #include "metadata/quorum_acks.h"
 
@@ -19,16 +20,14 @@ std::optional<int64_t> number_in_force(const TopicConfigs& configs, std::string_
 }
 
 int32_t min_isr_of(const std::string* own, const ClusterImage& image, const ControllerOptions& options) {
-  static const config::Key& key = *config::find(config::topic_keys(), kMinIsr);
-  const auto value = config::topic_setting(key, own, broker_values(image, options)).value;
-  return static_cast<int32_t>(value ? config::parse_integer(*value).value_or(1) : 1);
+  return config::topic_min_isr(own, broker_values(image, options));
 }
 
 }  // namespace
 
 config::BrokerValues broker_values(const ClusterImage& image, const ControllerOptions& options) {
   return {options.broker_configs, image.configs(ConfigType::kBroker, std::to_string(options.node_id.value)),
-          image.configs(ConfigType::kBroker, "")};
+          image.configs(ConfigType::kBroker, ""), defaults_in_force(image)};
 }
 
 Status validate_topic_configs(const TopicConfigs& configs, const ControllerOptions& options) {
@@ -45,13 +44,18 @@ Status validate_topic_configs(const TopicConfigs& configs, const ControllerOptio
   return {};
 }
 
-std::vector<config::TopicSetting> settings_in_force(const TopicConfigs& own, const ClusterImage& image,
+std::vector<config::TopicSetting> settings_in_force(const TopicConfigs& own,
+                                                    const PartitionRegistration& first,
+                                                    const ClusterImage& image,
                                                     const ControllerOptions& options) {
   const config::BrokerValues values = broker_values(image, options);
   std::vector<config::TopicSetting> all;
   for (const config::Key& key : config::topic_keys())
     if (!key.internal || own.contains(key.name))
       all.push_back(config::topic_setting(key, find_in(own, key.name), values));
+  if (min_isr_of(find_in(own, kMinIsr), image, options) == kMinIsrByReplicas)
+    std::ranges::find(all, kMinIsr, &config::TopicSetting::key)->value =
+        std::to_string(min_isr_for(kMinIsrByReplicas, first));
   return all;
 }
 

@@ -9,6 +9,7 @@
 #include "config/auto_heal.h"
 #include "config/keys.h"
 #include "config/resolution.h"
+#include "metadata/defaults.h"
 #include "metadata/security/acl_filter.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata_record.h"
@@ -196,6 +197,8 @@ void ChangeSummary::on_broker(BrokerId id, const BrokerRegistration* before,
 
 void ChangeSummary::on_config(const ConfigResource& resource) {
   if (resource.type == ConfigType::kBroker && resource.name == kHealingJournalResource) return;
+  if (const ConfigResourceView which = resource; which == kDefaultsResource || which == kReplicaGoalsResource)
+    return;
   const auto record = decode_as<protocol::ConfigRecord>(record_);
   if (!record) return;  // the topic was deleted
   const bool of_new_topic = resource.type == ConfigType::kTopic && created_.is_last(resource.name);

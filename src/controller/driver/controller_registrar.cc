@@ -44,7 +44,7 @@ void ControllerRegistrar::register_if_due() {
   for (const RegisteredListener& l : options_.listeners)
     request.listeners.push_back(
         {.name = l.name, .host = l.host, .port = l.port, .security_protocol = l.security_protocol});
-  for (const SupportedFeature& f : registered_features())
+  for (const SupportedFeature& f : registered_features(options_.defaults))
     request.features.push_back(
         {.name = f.name, .min_supported_version = f.min_level, .max_supported_version = f.max_level});
   controller_.submit<protocol::ControllerRegistrationRequest>(

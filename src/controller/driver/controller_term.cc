@@ -23,6 +23,12 @@ bool is_relied_on(const ClusterIndex& index, const BrokerRegistration& broker) {
   return !broker.fenced || index.leads_any(broker.id);
 }
 
+bool bears_on_defaults(Operation operation) {
+  using enum Operation;
+  return operation == kBrokerRegistration || operation == kControllerRegistration ||
+         operation == kUnregistration || operation == kConfiguration || operation == kFeatures;
+}
+
 std::array<uint64_t, 4> seed_from(io::Random& random) {
   return {random.next(), random.next(), random.next(), random.next()};
 }
@@ -97,6 +103,7 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   if (!why.empty() && !replay_.in_transaction()) log_when_committed(std::move(lines), why);
   if (!appended) return appended;
   if (!could_register) register_after_upgrade();
+  if (bears_on_defaults(cause.operation)) work_.review_defaults();
   work_.elect_soon();
   healer_.wake();
   for (const std::string& news : derived_.vacancies().take_news())
@@ -242,6 +249,10 @@ void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId 
 
 void ControllerTerm::warn(std::string_view line) {
   runtime_.logger().warn(kComponent, line);
+}
+
+void ControllerTerm::inform(std::string_view line) {
+  runtime_.logger().info(kComponent, line);
 }
 
 void ControllerTerm::report_refused(const std::vector<std::string>& refused) {

@@ -59,6 +59,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   RandomStream& random() { return random_; }
   AclIndex& acl_index() { return acl_index_; }
   TokenIndex& token_index() { return token_index_; }
+  std::vector<BrokerId> voters() const { return raft_.quorum().voters().ids(); }
   LeaderEpoch epoch() const { return epoch_; }
   Offset next_offset() const { return raft_.next_offset(); }
   Instant now() const { return lane_.clock().now(); }
@@ -74,6 +75,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
     derived_.operations().note_pass(cause, records, more, now());
   }
   void warn(std::string_view line);
+  void inform(std::string_view line);
   // What planners have refused because the state machines don't have it: logged, and counted.
   void report_refused(const std::vector<std::string>& refused);
   // For those who watch.

@@ -41,7 +41,8 @@ void Healer::stop() {
 void Healer::wake() {
   if (!running_ || scheduled_) return;
   const ClusterImage& image = term_.view().image;
-  if (!healing::is_enabled(image) && !healing::Journal::exists(image)) return;
+  if (!healing::is_enabled(image) && !healing::Journal::exists(image) && !healing::has_replica_goals(image))
+    return;
   scheduled_ = true;
   pass_timer_ = runtime_.control_lane().at(std::max(earliest_pass_, term_.now()), [this] { run_pass(); });
 }
@@ -65,7 +66,10 @@ void Healer::run_pass() {
   OwnPlan changes;
   changes.records = std::move(plan.records);
   changes.refused = std::move(plan.refused);
-  if (!term_.apply_own(changes, {Operation::kHealing}, "automatic healing (auto.heal.enable)")) return wake();
+  const std::string_view why = plan.response.status.enabled
+                                   ? "automatic healing (auto.heal.enable)"
+                                   : "the growth of a default replication factor, or the end of healing";
+  if (!term_.apply_own(changes, {Operation::kHealing}, why)) return wake();
 
   healing::Outcome& outcome = plan.response;
   if (outcome.status.completed > 0) reached<"healing completed a move">();

@@ -15,7 +15,7 @@ class Healer {
 
   void start();
   void stop();
-  // Schedules a pass, unless healing is off and has nothing to clean up.
+  // Schedules a pass, unless healing is off, has nothing to clean up, and no topic can grow.
   void wake();
   void note_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after);
   // Call it before the session takes the new values.

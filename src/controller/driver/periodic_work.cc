@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/simulation_hooks.h"
+#include "controller/admin/defaults_planner.h"
 #include "controller/admin/token_planner.h"
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
@@ -59,6 +60,20 @@ void PeriodicWork::go_on(void (PeriodicWork::*pass)()) {
     const std::shared_ptr<ControllerTerm> alive = weak.lock();
     if (alive && running_) (this->*pass)();
   });
+}
+
+void PeriodicWork::review_defaults() {
+  if (running_ && !std::exchange(changing_defaults_, true)) go_on(&PeriodicWork::change_defaults);
+}
+
+void PeriodicWork::change_defaults() {
+  changing_defaults_ = false;
+  Plan<DefaultsOutcome> plan = plan_defaults(term_.view(), term_.voters());
+  OwnPlan changes;
+  changes.records = std::move(plan.records);
+  if (!term_.apply_own(changes, {Operation::kConfiguration}, "a change of the cluster's defaults")) return;
+  if (std::exchange(logged_defaults_, plan.response.text) != plan.response.text)
+    term_.inform(logged_defaults_);
 }
 
 void PeriodicWork::balance() {
@@ -164,6 +179,7 @@ void PeriodicWork::sweep() {
   if (again) return go_on(&PeriodicWork::sweep);
   if (std::exchange(completion_failed_, false)) review_reassignments();
   tell_of_lost_leaders();
+  review_defaults();
   sweep_timer_ = lane_.after(kSweepInterval, [this] { sweep(); });
 }
 

@@ -31,6 +31,7 @@ class PeriodicWork {
   void review_reassignments();
   // Moves leaderships away from damaged replicas, in tasks of their own.
   void review_damaged_leaders();
+  void review_defaults();              // a registration, a feature or a configuration has changed
   void review_unfit(BrokerId broker);  // it is degraded or demoted, or has a full disk
 
  private:
@@ -39,6 +40,7 @@ class PeriodicWork {
   void complete_reassignments();
   void move_damaged_leaders();
   void move_from_unfit();
+  void change_defaults();
   void balance();
   void elect_uncleanly();
   void sweep();
@@ -54,7 +56,8 @@ class PeriodicWork {
   bool running_ = false;
   std::set<BrokerId> joined_;
   std::string logged_reports_;  // the last line about awaited log ends
-  std::string logged_conflicts_;
+  std::string logged_conflicts_, logged_defaults_;
+  bool changing_defaults_ = false;               // change_defaults() is on its way
   bool filling_ = false;                         // fill_next() is on its way
   bool electing_ = false;                        // elect_from_log_ends() is on its way
   bool moving_damaged_ = false;                  // move_damaged_leaders() is on its way

@@ -76,7 +76,7 @@ ElectionReports collect_reports(const ControllerView& view, const TopicPartition
   ASSERT(!partition.has_leader(), "logs are compared only while none of them changes");
   const TopicImage& topic = *view.image.topic(which.topic_id);
   ElectionReports reports{.slack = partition.slack,
-                          .min_isr = effective_min_isr(view.image, topic, view.options),
+                          .min_isr = effective_min_isr(view.image, topic, partition, view.options),
                           .first_report = view.log_ends ? view.log_ends->first_report(which) : std::nullopt,
                           .session_timeout = view.options.session_timeout,
                           .recovery_timeout = view.options.unclean_recovery_timeout};

@@ -14,12 +14,12 @@ namespace {
 
 // Keys and values are lists:
 //   started                          true
-//   move,TOPIC_ID,PARTITION          REASON,ORIGINAL...,TARGET...
+//   move,TOPIC_ID,PARTITION          REASON,ORIGINAL...,TARGET...; a growth's last original is -1
 //   established,BROKER               true
 //   lost,BROKER                      EPOCH
 //   rate,BROKER,SIDE                 RATE
 //   throttled,TOPIC_ID,SIDE          PARTITION:BROKER...
-constexpr std::array<std::string_view, 5> kReasonNames = {"lost", "disk", "rack", "new", "size"};
+constexpr std::array<std::string_view, 6> kReasonNames = {"lost", "disk", "rack", "new", "size", "growth"};
 
 std::optional<int32_t> parse_id(std::string_view text) {
   const int64_t id = config::parse_integer(text).value_or(-1);
@@ -33,7 +33,8 @@ std::optional<Move> parse_move(std::string_view value) {
   if (reason == kReasonNames.end()) return std::nullopt;
   Move move{static_cast<Reason>(reason - kReasonNames.begin()), {}, {}};
   for (size_t i = 1; i < words.size(); ++i) {
-    const auto id = parse_id(words[i]);
+    const bool is_vacant = move.reason == Reason::kGrowth && i == words.size() / 2;
+    const auto id = is_vacant ? kNoReplica : parse_id(words[i]);
     if (!id) return std::nullopt;
     (i <= words.size() / 2 ? move.original : move.target).push_back(*id);
   }
@@ -80,6 +81,7 @@ std::string describe_replacement(Reason reason, int32_t from, int32_t to) {
     case Reason::kRackSpread:
       return fmt::format("broker {} replaces broker {} to use another rack", to, from);
     case Reason::kUnevenSize: return fmt::format("broker {} takes a replica from fuller broker {}", to, from);
+    case Reason::kGrowth: return fmt::format("broker {} gets another replica", to);
     case Reason::kNewBroker: break;
   }
   return fmt::format("new broker {} takes a replica from broker {}", to, from);
@@ -87,11 +89,15 @@ std::string describe_replacement(Reason reason, int32_t from, int32_t to) {
 
 }  // namespace
 
+ReplicaList Move::result() const {
+  return ReplicaList(target).without(BrokerId(kNoReplica));
+}
+
 ReplicaAssignment Move::assignment() const {
-  std::vector<int32_t> all = target, removing, adding;
+  std::vector<int32_t> all = result().to_vector(), removing, adding;
   for (size_t i = 0; i < target.size(); ++i) {
     if (target[i] == original[i]) continue;
-    removing.push_back(original[i]);
+    if (original[i] != kNoReplica) removing.push_back(original[i]);
     adding.push_back(target[i]);
   }
   std::ranges::sort(removing);

@@ -17,13 +17,16 @@
 
 namespace moldau::healing {
 
-enum class Reason : uint8_t { kLostBroker, kFillingDisk, kRackSpread, kNewBroker, kUnevenSize };
+enum class Reason : uint8_t { kLostBroker, kFillingDisk, kRackSpread, kNewBroker, kUnevenSize, kGrowth };
+
+inline constexpr int32_t kNoReplica = -1;  // the last of a growing partition's original replicas
 
 // target[i] replaces original[i]. A broker that is in both lists has the same position in both.
 struct Move {
   Reason reason = Reason::kLostBroker;
   std::vector<int32_t> original, target;
 
+  ReplicaList result() const;
   ReplicaAssignment assignment() const;  // while it runs
   bool is_running(const PartitionRegistration& partition) const;
   std::string describe() const;

@@ -83,6 +83,8 @@ void replace_lost_brokers(Pass& pass) {
     const bool running = pass.journal.moves.contains(which);
     if (running) preempt(pass, which, Move(pass.journal.moves.at(which)));
     std::string_view why = pass.obstacle(which);
+    if (why.empty() && running && pass.journal.moves.at(which).reason == Reason::kGrowth)
+      why = "it is gaining a replica";
     if (why.empty() && !running && waiting.contains(kNoSlot)) why = kNoSlot;
     if (!why.empty())
       ++waiting[why];

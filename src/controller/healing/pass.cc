@@ -41,7 +41,8 @@ bool Pass::has_free_slot() const {
 }
 
 void Pass::start(const TopicPartition& which, const Move& move) {
-  ASSERT(journal.moves.contains(which) || has_free_slot(), "H5: healing exceeds auto.heal.max.moves");
+  ASSERT(journal.moves.contains(which) || move.reason == Reason::kGrowth || has_free_slot(),
+         "H5: healing exceeds auto.heal.max.moves");
   if (assign(which, move)) log(which, "started a move: " + move.describe());
 }
 

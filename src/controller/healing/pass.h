@@ -52,5 +52,6 @@ void relieve_disks(Pass& pass);
 void spread_over_racks(Pass& pass);
 void fill_new_brokers(Pass& pass);
 void even_out_sizes(Pass& pass);
+void grow_topics(Pass& pass);  // also without auto.heal.enable
 
 }  // namespace moldau::healing

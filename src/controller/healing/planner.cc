@@ -88,6 +88,7 @@ Plan<Outcome> plan_pass(const ControllerView& view, Memory& memory, Instant now)
   review_moves(pass);
   note_brokers(pass);
   if (pass.settings.enabled) start_moves(pass);
+  grow_topics(pass);
   plan_throttles(view.image, pass.settings.throttle_rate, pass.survey.user_moves(), pass.journal,
                  pass.plan.records);
   pass.journal.write_changes(view.image, pass.plan.records);

@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "controller/admin/defaults_planner.h"
 #include "controller/healing/journal.h"
 #include "controller/testdata/crash_table.h"
 
@@ -591,6 +592,64 @@ TEST_F(HealingTest, ABrokerThatGaveUpBytesIsNotFilledByCountAgain) {
     wait(5min);
   }
   EXPECT_EQ(healer_->completed, 6);
+}
+
+class GrowthTest : public HealingTest {
+ protected:
+  void SetUp() override {
+    c_.options.defaults.accepts_moldau = true;
+    healer_->disk_of = [](BrokerId) {
+      return Disk{.total_bytes = 100, .usable_bytes = 100, .reserve_bytes = 2};
+    };
+    join(1);
+    c_.apply(plan_defaults(c_.view(), {}));
+    test::enable_eligible_leaders(c_);
+    test::create(c_, "t", {}, 2);
+  }
+  void join(int32_t id) {
+    c_.broker(id).defaults.accepts_moldau = true;
+    c_.restart(id);
+    c_.settle();
+  }
+  bool has_goal() const { return replica_goal(c_.image(), c_.image().topic("t")->id).has_value(); }
+};
+
+TEST_F(GrowthTest, ADefaultFactorGainsReplicasUpToThreeUnderAThrottle) {
+  test::create(c_, "chosen", {}, 1, 1);
+  c_.broker(2).lags = true;
+  join(2);
+  EXPECT_TRUE(throttles(c_).contains("t follower=0:2,1:2"));
+  c_.failover();
+  c_.broker(2).lags = false;
+  for (const int32_t id : {3, 4}) join(id);
+  EXPECT_EQ(replicas(0) + " " + replicas(1), "1,2,3 1,2,3");
+  EXPECT_TRUE(test::has_replicas(c_, "chosen", {1}));
+  EXPECT_FALSE(has_goal());
+  EXPECT_EQ(throttles(c_), "");
+}
+
+TEST_F(GrowthTest, AMoveToABrokerThatDiesIsGivenUp) {
+  c_.broker(2).lags = true;
+  join(2);
+  c_.kill(2);
+  wait(3min);
+  EXPECT_EQ(replicas(), "1");
+  join(3);
+  EXPECT_EQ(replicas(), "1,3");
+}
+
+TEST_F(GrowthTest, AChangedFactorOrADeletionEndsTheGoal) {
+  join(2);
+  test::reassign(c_, "t", 0, {{2}});
+  join(3);
+  EXPECT_EQ(replicas(0) + " " + replicas(1), "2 1,2");
+  c_.kill(3);
+  c_.settle();
+  test::create(c_, "gone", {}, 1);
+  const Uuid gone = c_.image().topic("gone")->id;
+  EXPECT_EQ(replica_goal(c_.image(), gone), 3);
+  test::remove(c_, "gone");
+  EXPECT_EQ(replica_goal(c_.image(), gone), std::nullopt);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ void rest_longer(Pass& pass, const TopicPartition& which) {
 }
 
 void note_end(Pass& pass, const TopicPartition& which, const Move& move, const PartitionRegistration& p) {
-  if (p.is_reassigning() || p.replicas != ReplicaList(move.target)) {
+  if (p.is_reassigning() || p.replicas != move.result()) {
     ++pass.plan.response.status.cancelled;
     pass.memory.held_since[which] = pass.deadlines.now();
     return pass.log(which, "gave up its move, because a user cancelled or replaced it");
@@ -23,7 +23,7 @@ void note_end(Pass& pass, const TopicPartition& which, const Move& move, const P
   pass.log(which, "completed a move: " + move.describe());
   if (move.reason == Reason::kUnevenSize) rest_longer(pass, which);
   for (const int32_t id : move.original) {
-    if (p.replicas.contains(BrokerId(id))) continue;
+    if (id == kNoReplica || p.replicas.contains(BrokerId(id))) continue;
     pass.memory.relieved_at[id] = pass.deadlines.now();
     if (move.reason == Reason::kLostBroker) pass.journal.established.erase(id);  // it is new if it returns
   }
@@ -34,8 +34,9 @@ void review_replacement(Pass& pass, const TopicPartition& which, const Move& mov
   const BrokerId from(move.original[place]), to(move.target[place]);
   const SurveyedBroker& target = pass.survey.broker(to.value);
   const bool replaces_lost = move.reason == Reason::kLostBroker;
-  if (!pass.settings.enabled) return pass.revert(which, place, "auto.heal.enable is false");
-  if (target.excluded || pass.survey.broker(from.value).excluded || pass.is_excluded(which))
+  const bool grows = move.reason == Reason::kGrowth;
+  if (!pass.settings.enabled && !grows) return pass.revert(which, place, "auto.heal.enable is false");
+  if (target.excluded || (!grows && pass.survey.broker(from.value).excluded) || pass.is_excluded(which))
     return pass.revert(which, place, "the topic or one of the two brokers is excluded");
   if (target.cordoned) return pass.revert(which, place, "that broker is cordoned");
   if (target.down && target.settled) return pass.revert(which, place, "that broker is down");
@@ -51,7 +52,7 @@ void review_replacement(Pass& pass, const TopicPartition& which, const Move& mov
       pass.deadlines.has_passed(pass.view.degraded->find(to)->since + pass.settings.settle_time()) &&
       !pass.view.degraded->find(to)->is_held)
     return pass.revert(which, place, "that broker is degraded");
-  if (pass.survey.space(to.value) >= (replaces_lost ? Space::kFull : Space::kFilling) ||
+  if (pass.survey.space(to.value) >= (replaces_lost || grows ? Space::kFull : Space::kFilling) ||
       !pass.view.image.broker(to)->has_online_dir(p.directory_of(to))) {
     pass.revert(which, place, "its disk is too full or has failed");
     // The cancellation frees the space, and the same broker would be chosen again.

@@ -6,6 +6,9 @@
 namespace moldau::healing {
 namespace {
 
+// Most partitions that grow are small, and the throttle bounds the traffic of the others.
+constexpr size_t kMaxGrowthMoves = 200;
+
 // A node of another release may have stored a value without checking it.
 std::string_view setting(const ClusterImage& image, std::string_view name) {
   const config::Key& key = *config::find(config::broker_keys(), name);
@@ -33,6 +36,8 @@ Settings::Settings(const ClusterImage& image)
       disk_percent(number(image, "auto.heal.disk.percent")),
       max_down_brokers(static_cast<size_t>(number(image, "auto.heal.max.down.brokers"))),
       max_moves(static_cast<size_t>(number(image, "auto.heal.max.moves"))),
+      max_growth_moves(image.config(ConfigType::kBroker, "", "auto.heal.max.moves") ? max_moves
+                                                                                    : kMaxGrowthMoves),
       throttle_rate(number(image, "auto.heal.throttle.rate")) {
   for (const std::string_view text : config::split_list(setting(image, kAutoHealExcludedBrokers)))
     if (const auto id = config::parse_integer(text)) excluded_brokers.insert(*id);

@@ -22,6 +22,7 @@ struct Settings {
   int64_t disk_percent;
   size_t max_down_brokers;
   size_t max_moves;
+  size_t max_growth_moves;
   int64_t throttle_rate;
   std::set<int64_t> excluded_brokers;
   std::set<std::string> excluded_topics;

@@ -147,7 +147,8 @@ void Survey::note_target(const TopicPartition& which, std::span<const int32_t> b
     counts->add(after, 1);
   }
   for (size_t i = 0; i < after.size(); ++i)
-    if (after[i] != before[i]) brokers_.at(after[i]).incoming_bytes += size_of(which);
+    if (after[i] != before[i] && after[i] != kNoReplica)
+      brokers_.at(after[i]).incoming_bytes += size_of(which);
 }
 
 }  // namespace moldau::healing

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <set>
 
+#include "config/defaults.h"
 #include "config/value.h"
 #include "controller/configs/config_records.h"
+#include "controller/configs/replica_goals.h"
 #include "controller/tiering/tiered_configs.h"
 #include "controller/topic_assignment.h"
 #include "controller/topic_planner.h"
@@ -59,11 +61,13 @@ class TopicFollowing {
       std::erase_if(configs, [](const auto& entry) {
         return entry.first.starts_with("remote.") || entry.first.starts_with("local.");
       });
+    const int16_t goal = wanted_factor(source);
+    keep_durability(source, goal, configs);
     protocol::CreateTopicsRequest request;
     auto& topic = request.topics.emplace_back();
     topic.name = source.name;
     topic.num_partitions = std::min(source.partition_count, kPartitionsAtOnce);
-    topic.replication_factor = replication_factor(source);
+    topic.replication_factor = first_factor(goal);
     for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
     mark.base_epoch = LeaderEpoch(std::max(source.leader_epoch, 0) + kEpochHeadroom);
     TRY_ASSIGN(const auto plan, plan_create_topics(view_, request, {}, random_, mark.base_epoch));
@@ -71,6 +75,8 @@ class TopicFollowing {
       return fail(static_cast<ErrorCode>(result.error_code), std::string(result.error_message.value_or("")));
     for (size_t i = 0; i < plan.records.size(); ++i) records_.add_framed(plan.records[i]);
     add_config_record(records_, {ConfigType::kTopic, source.name}, kMirrorKey, mark.text());
+    if (topic.replication_factor < goal)
+      set_replica_goal(records_, plan.response.topics.front().topic_id, goal);
     return {};
   }
 
@@ -90,12 +96,37 @@ class TopicFollowing {
   }
 
  private:
-  int16_t replication_factor(const Report::SourceTopic& source) const {
-    const auto possible =
-        std::min<int64_t>(source.replication_factor, static_cast<int64_t>(view_.image.brokers().size()));
+  int16_t wanted_factor(const Report::SourceTopic& source) const {
+    const int16_t by_default =
+        defaults_in_force(view_.image) != Defaults::kKafka && gets_replica_goal(view_.options, source.name)
+            ? kDefaultReplicas
+            : view_.options.default_replication_factor;
+    return static_cast<int16_t>(config::parse_integer(settings_.get(kReplicationFactor))
+                                    .value_or(std::max(source.replication_factor, by_default)));
+  }
+
+  // A factor that a user has set is no goal.
+  int16_t first_factor(int16_t wanted) const {
+    if (!settings_.get(kReplicationFactor).empty()) return wanted;
+    const auto active = std::ranges::count(usable_brokers(view_), false, &UsableBroker::fenced);
+    const int64_t brokers =
+        defaults_in_force(view_.image) == Defaults::kKafka ? std::ssize(view_.image.brokers()) : active;
     return static_cast<int16_t>(
-        config::parse_integer(settings_.get(kReplicationFactor))
-            .value_or(std::max<int64_t>(possible, view_.options.default_replication_factor)));
+        std::max<int64_t>({std::min<int64_t>(wanted, brokers), view_.options.default_replication_factor, 1}));
+  }
+
+  // The operator's values are in `configs` already, and stay.
+  void keep_durability(const Report::SourceTopic& source, int16_t factor, TopicConfigs& configs) const {
+    const config::BrokerValues here = broker_values(view_.image, view_.options);
+    const config::Key& flush = *config::find(config::topic_keys(), "flush.messages");
+    const auto flush_here = config::parse_integer(config::resource_value(flush, nullptr, here).value_or(""));
+    for (const auto& [key, value] : source.configs) {
+      const int64_t number = config::parse_integer(value).value_or(0);
+      const bool is_safer = key == kMinIsr
+                                ? number > min_isr_for(config::topic_min_isr(nullptr, here), factor)
+                                : key == flush.name && number < flush_here;
+      if (is_safer && number > 0 && is_valid_here(key, value)) configs.try_emplace(std::string(key), value);
+    }
   }
 
   Status add_partitions(const TopicImage& topic, int32_t wanted, LeaderEpoch epoch) {

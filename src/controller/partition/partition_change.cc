@@ -5,6 +5,7 @@
 
 #include "base/planted_bug.h"
 #include "controller/partition/slack_change.h"
+#include "metadata/defaults.h"
 
 namespace moldau {
 namespace {
@@ -34,6 +35,12 @@ struct Wish {
   ReplicaList isr;
   ReplicaList elr;
 };
+
+// By the replicas after the change: they are what the leader will count.
+bool has_min_isr(const PartitionTarget& target, const Wish& wish) {
+  return std::ssize(wish.isr) >=
+         min_isr_for(static_cast<int32_t>(target.min_isr), wish.assignment.replicas, wish.assignment.adding);
+}
 
 // C5. An added replica that joins the ISR with this change has just copied the whole log, so it needs no report.
 bool may_remove_last_copy(const PartitionTarget& target, const ReplicaAssignment& a,
@@ -70,7 +77,7 @@ ReplicaList eligible_leaders(const PartitionTarget& target, const Wish& wish) {
   const ReplicaList& isr = wish.isr;
   // An ISR that was empty when the feature was disabled leaves only the ELR to elect from.
   if (!target.elr_enabled && !(isr.empty() && target.partition.isr.empty())) return {};
-  if (target.elr_enabled && isr.size() >= target.min_isr)
+  if (target.elr_enabled && has_min_isr(target, wish))
     return is_planted(PlantedBug::kEligibleNotCleared)
                ? target.partition.elr.where([&](int32_t id) { return !isr.contains(BrokerId(id)); })
                : ReplicaList{};
@@ -130,7 +137,7 @@ void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionCh
     complete_reassignment(target, wish);
     wish.elr = within(wish.elr, wish.assignment.replicas);
     // The min ISR may have been lowered while there was no leader. This one then commits without the others.
-    if (wish.isr.size() >= target.min_isr) wish.elr = {};
+    if (has_min_isr(target, wish)) wish.elr = {};
   }
   if (!elected.unclean) return;
   record.isr = std::vector<int32_t>{elected.leader.value};

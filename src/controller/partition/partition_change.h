@@ -49,7 +49,7 @@ struct PartitionTarget {
   std::function<Uuid(BrokerId)> directory_of_new = {};  // needed with an assignment
   bool elr_enabled = false;
   size_t quorum_size = 0;  // k, whatever the replication factor is; 0: the topic has no quorum.required.acks
-  size_t min_isr = 1;      // effective: not above the replication factor
+  size_t min_isr = 1;      // effective: not above the replication factor; or kMinIsrByReplicas
   BrokerId unclean_shutdown = kNoBroker;  // may have lost records: not eligible
   // Quorum acknowledgements; slack_change.h has the rules.
   std::optional<int8_t> slack = std::nullopt;    // the leader proposes it together with `isr`

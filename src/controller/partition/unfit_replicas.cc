@@ -33,7 +33,7 @@ bool is_fuller_than_isr(const ControllerView& view, const TopicImage& topic,
     return disk ? disk->usable_bytes / 2 >= disk->reserve_bytes
                 : !has_healing_version(view.image, BrokerId(id));
   });
-  return with_space >= effective_min_isr(view.image, topic, view.options);
+  return with_space >= effective_min_isr(view.image, topic, partition, view.options);
 }
 
 // The in-sync replicas that could do without this one.
@@ -106,7 +106,7 @@ bool is_left_out(const ControllerView& view, const TopicImage& topic, PartitionI
   const bool works_again = view.is_degraded(replica) && view.degraded->find(replica)->works_again &&
                            !is_too_full_to_follow(view, topic, partition, replica);
   const int64_t needed =
-      std::max<int64_t>(effective_min_isr(view.image, topic, view.options), partition.slack + 1);
+      std::max<int64_t>(effective_min_isr(view.image, topic, partition, view.options), partition.slack + 1);
   return count_sound(view, {topic.id, index}, partition, replica) >=
          std::max<int64_t>(needed, works_again ? 2 : 1);
 }

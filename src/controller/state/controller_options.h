@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "metadata/defaults.h"
 #include "metadata/registrations.h"
 
 namespace moldau {
@@ -39,6 +40,7 @@ struct ControllerOptions {
   // Of one pass of an operation on a broker with more partitions than that: some tens of milliseconds.
   size_t changes_per_pass = 5000;
   TokenOptions tokens;
+  DefaultsWish defaults;
   // What server.properties sets, by key: the fallback of a topic's configuration.
   std::map<std::string, std::string, std::less<>> broker_configs;
 };

@@ -37,7 +37,8 @@ class ClusterInvariants {
       topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
         check_partition(topic, {id, index}, p);
         if (p.slack == 0 && !p.elr.empty() &&
-            static_cast<int32_t>(p.isr.size()) >= min_isr_in_force(image, topic.name, cluster.options))
+            static_cast<int32_t>(p.isr.size()) >=
+                min_isr_for(min_isr_in_force(image, topic.name, cluster.options), p))
           fault(topic, {id, index}, "commits without its eligible leaders");
       });
     });

@@ -4,19 +4,20 @@
 #pragma once
 #include <functional>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "controller/activation.h"
 #include "controller/broker_planner.h"
+#include "controller/configs/topic_configs.h"
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
 #include "controller/placeholder_filling.h"
 #include "controller/reassignment_planner.h"
 #include "controller/state/derived_state.h"
 #include "controller/state/plan_batches.h"
-#include "controller/configs/topic_configs.h"
 #include "controller/testdata/bootstrap.h"
 #include "controller/testdata/fake_logs.h"
 #include "metadata/quorum_acks.h"
@@ -27,7 +28,7 @@ struct FakeBroker {
   bool alive = true;
   bool wants_shutdown = false;
   bool wants_fence = false;
-  bool lags = false;  // it joins no ISR
+  bool lags = false;   // it joins no ISR
   bool clean = false;  // the last incarnation has ended in order
   uint64_t incarnation = 1;
   int64_t previous_epoch = -1;
@@ -35,6 +36,7 @@ struct FakeBroker {
   std::vector<Uuid> offline;
   std::optional<std::vector<Uuid>> cordoned;
   std::optional<std::string> rack;
+  DefaultsWish defaults;
 };
 
 class FakeCluster {
@@ -110,7 +112,8 @@ class FakeCluster {
     replay_ = ImageReplay(loaded_, derived_);
     next_ = loaded_next_;
     derived_.rebuild(image());  // once more where a transaction was left open
-    const auto activation = plan_activation(replay_, bootstrap_without_eligible_leaders(first_level_), options);
+    const auto activation =
+        plan_activation(replay_, bootstrap_without_eligible_leaders(first_level_), options);
     std::vector<Bytes> records;
     for (size_t i = 0; i < activation->records.size(); ++i) records.push_back(activation->records[i]);
     if (!records.empty()) append(records);
@@ -268,6 +271,9 @@ class FakeCluster {
     request.incarnation_id = Uuid{77, b.incarnation};
     request.features = {
         {"metadata.version", 7, 33}, {"eligible.leader.replicas.version", 0, 1}, {kQuorumAcksFeature, 0, 1}};
+    for (const SupportedFeature& f :
+         registered_features(b.defaults) | std::views::drop(registered_features().size()))
+      request.features.push_back({f.name, f.min_level, f.max_level});
     request.log_dirs = b.dirs;
     if (b.rack) request.rack = *b.rack;
     request.previous_broker_epoch = b.previous_epoch;

@@ -9,6 +9,7 @@
 #include "base/cluster_metadata.h"
 #include "base/history_number.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "metadata/defaults.h"
 #include "metadata/replay/image_replay.h"
 #include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
@@ -151,7 +152,7 @@ class ImageRecovery {
     for (const NodeBackup& node : nodes_) {
       if (node.logs.empty() || source_.broker(node.node)) continue;
       BrokerRegistration broker{.id = node.node, .epoch = BrokerEpoch(0), .log_dirs = node.directories};
-      for (const SupportedFeature& feature : registered_features())
+      for (const SupportedFeature& feature : registered_features({.accepts_moldau = true}))
         broker.features[std::string(feature.name)] = {feature.min_level, feature.max_level};
       write(broker.to_record(version_), version_.register_broker_record);
     }

@@ -181,7 +181,7 @@ protocol::BrokerRegistrationRequest BrokerLifecycle::registration() const {
   for (const RegisteredListener& l : options_.listeners)
     request.listeners.push_back(
         {.name = l.name, .host = l.host, .port = l.port, .security_protocol = l.security_protocol});
-  for (const SupportedFeature& f : registered_features())
+  for (const SupportedFeature& f : registered_features(options_.defaults))
     request.features.push_back(
         {.name = f.name, .min_supported_version = f.min_level, .max_supported_version = f.max_level});
   if (options_.has_tiered_store) request.features.push_back({kTieredStoreFeature, 0, 1});

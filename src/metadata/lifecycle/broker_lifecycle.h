@@ -28,6 +28,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "metadata/defaults.h"
 #include "metadata/registrations.h"
 #include "protocol/messages/broker_heartbeat.h"
 #include "protocol/messages/broker_registration.h"
@@ -56,6 +57,7 @@ struct BrokerLifecycleOptions {
   Duration session_timeout = std::chrono::seconds(9);        // broker.session.timeout.ms
   Duration registration_timeout = std::chrono::seconds(60);  // initial.broker.registration.timeout.ms
   bool has_tiered_store = false;
+  DefaultsWish defaults = {};
   // These replicas have lost no acknowledged record, if the controller has one of these incarnations registered.
   std::vector<protocol::BrokerRegistrationRequest::SyncedTopic> synced_topics = {};
   std::vector<Uuid> synced_incarnations = {};

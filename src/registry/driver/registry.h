@@ -21,7 +21,7 @@ class Registry final : public ports::RegistryPort {
     std::function<Permissions(io::Lane&, const ports::Client&)> permissions_of;  // on that lane
     BrokerId self;
     std::string inter_broker_listener;
-    int16_t replication_factor;  // of a new _schemas
+    int16_t replication_factor;  // of a new _schemas; -1: not set
     bool may_turn_on;            // this broker has the listener
   };
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/java_text.h"
+#include "metadata/defaults.h"
 #include "metadata/schemas_topic.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_groups.h"
@@ -69,9 +70,13 @@ void Takeover::create_topic() {
   auto& topic = request.message.topics.emplace_back();
   topic.name = kSchemasTopic;
   topic.num_partitions = 1;
-  topic.replication_factor = p_.replication_factor;
+  const ClusterImage& image = *p_.links.image();
+  const bool is_kafkas = p_.replication_factor == -1 && defaults_in_force(image) == Defaults::kKafka;
+  topic.replication_factor = is_kafkas ? kDefaultReplicas : p_.replication_factor;
   for (const auto& [key, value] : kSchemasTopicConfigs) topic.configs.push_back({key, value});
-  topic.configs.push_back({"min.insync.replicas", p_.replication_factor >= 3 ? "2" : "1"});
+  if (topic.replication_factor != -1 || !min_isr_follows_replicas(image))
+    topic.configs.push_back(
+        {kMinIsr, topic.replication_factor == -1 || topic.replication_factor >= 3 ? "2" : "1"});
   p_.controller.submit({.lane = &p_.links.lane, .version = Request::kVersions.last}, std::move(request),
                        lifetime_.guard([this](const Result<ports::Kept<Request::Response>>& response) {
                          if (!response) return end_step(std::unexpected(response.error()));

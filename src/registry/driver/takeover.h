@@ -18,7 +18,7 @@ class Takeover {
     net::BrokerLink::Parts links;
     io::Logger& logger;
     ports::ControllerPort& controller;
-    int16_t replication_factor;  // of a new topic
+    int16_t replication_factor;  // of a new topic; -1: not set
   };
 
   explicit Takeover(Parts parts) : p_(std::move(parts)) {}

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/history_number.h"
 #include "metadata/conflicts/advice.h"
+#include "metadata/defaults.h"
 #include "metadata/safety_version.h"
 
 namespace moldau {
@@ -294,8 +295,7 @@ void Assignment::update_changed(Step& step) {
   bool all = changes_a_release(delta, image);
   std::set<Uuid> topics;
   for (const ConfigResource& resource : delta.configs) {
-    if (resource.type == ConfigType::kBroker)
-      all = true;  // the broker's own configuration is behind every topic's
+    if (bears_on_brokers(resource)) all = true;  // the broker's own configuration is behind every topic's
     if (resource.type != ConfigType::kTopic) continue;
     if (const TopicImage* topic = image.topic(resource.name)) topics.insert(topic->id);
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "metadata/defaults.h"
 #include "metadata/quorum_acks.h"
 
 namespace moldau::metrics {
@@ -89,8 +90,8 @@ Rows rows_of(const Scrape& scrape, const BrokerSample& sample) {
           state.leader == scrape.node_id || (!state.has_leader() && scrape.is_active_controller);
       if (index.value == 0) row.reported = told;
       if (!told && !here) return;
-      rows.partitions.push_back(
-          {label + ",partition=\"" + std::to_string(index.value) + "\"}", &state, here, min_isr, told});
+      rows.partitions.push_back({label + ",partition=\"" + std::to_string(index.value) + "\"}", &state, here,
+                                 min_isr_for(min_isr, state), told});
     });
     for (const LaneSample& lane : sample.lanes)
       if (const auto at = lane.fetched_by_topic.find(id); at != lane.fetched_by_topic.end())

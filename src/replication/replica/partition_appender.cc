@@ -151,13 +151,13 @@ std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const Appen
   }
   if (call.acks == -1 && !call.policy.admits(*role_.leader())) {
     const int32_t quorum = std::max<int32_t>(owner_.options().quorum_required_acks, call.policy.copies);
-    const bool by_quorum = quorum > owner_.options().min_insync_replicas;
+    const bool by_quorum = quorum > role_.leader()->min_insync_replicas();
     return ports::AppendOutcome{
         .error = ErrorCode::kNotEnoughReplicas,
         .message = fmt::format("{} has {} in-sync replicas, fewer than {}={}", owner_.name(),
                                role_.leader()->isr().size(),
                                by_quorum ? "quorum.required.acks" : "min.insync.replicas",
-                               by_quorum ? quorum : owner_.options().min_insync_replicas)};
+                               by_quorum ? quorum : role_.leader()->min_insync_replicas())};
   }
   if (checkpoint_.holds_appends()) return failed_append(checkpoint_.appends_held());
   if (call.origin == AppendOrigin::kClient && !owner_.claim_space(io::SpaceUse::kNewData))

@@ -16,8 +16,8 @@ struct TopicMark;
 // What a topic's configuration means for its partitions.
 struct TopicOptions {
   LogOptions log;
-  ProduceRules rules;  // but for the request and the moment
-  int32_t min_insync_replicas = 1;
+  ProduceRules rules;                // but for the request and the moment
+  int32_t min_insync_replicas = 1;   // or kMinIsrByReplicas
   int32_t quorum_required_acks = 0;  // 0: off
   bool quorum_acks_opt_in = false;
   bool unclean_leader_election = false;

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "metadata/defaults.h"
 #include "metadata/topic_traits.h"
 #include "ports/dead_letter_topics.h"
 #include "replication/logs/hosted_logs.h"
@@ -80,7 +81,7 @@ void SyncedTopics::begin_image(std::shared_ptr<const ClusterImage> image, const 
   changed_ |= delta.brokers.contains(p_.self);
   bool all = false;
   for (const ConfigResource& resource : delta.configs) {
-    all |= resource.type == ConfigType::kBroker;
+    all |= bears_on_brokers(resource);
     if (const TopicImage* topic = image_->topic(resource.name)) review_topic(topic->id);
   }
   for (const auto& [id, change] : delta.topics)

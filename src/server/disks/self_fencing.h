@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "metadata/cluster_image.h"
+#include "metadata/defaults.h"
 #include "metadata/degraded_deadline.h"
 #include "metadata/quorum_acks.h"
 
@@ -22,7 +23,7 @@ inline bool should_fence_itself(const ClusterImage& image, BrokerId self, int32_
       if (!partition.replicas.contains(self)) return;
       const ReplicaList others = partition.replicas.where(
           [&](int32_t id) { return id != self.value && image.is_active(BrokerId(id)); });
-      const bool goes_on = std::cmp_greater_equal(others.size(), min_isr) &&
+      const bool goes_on = std::cmp_greater_equal(others.size(), min_isr_for(min_isr, partition)) &&
                            std::ranges::any_of(others.raw(), [&](int32_t id) {
                              return partition.is_clean_member(BrokerId(id));
                            });

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/ascii.h"
-#include "config/internal_topics.h"
 #include "config/value.h"
 
 namespace moldau::server {
@@ -116,13 +115,10 @@ share_state::Options share_state_options(const NodeOptions& options) {
 api::AutoCreateOptions auto_create_options(const NodeOptions& options) {
   api::AutoCreateOptions out;
   out.enabled = options.boolean("auto.create.topics.enable");
-  out.of_any_topic = {static_cast<int32_t>(options.integer("num.partitions")),
-                      static_cast<int16_t>(options.integer("default.replication.factor")),
-                      {}};
-  for (config::InternalTopic& topic : config::internal_topics({options.given})) {
-    out.of_internal_topics[std::string(topic.name)] = {topic.num_partitions, topic.replication_factor,
-                                                       std::move(topic.configs)};
-  }
+  out.num_partitions = static_cast<int32_t>(options.integer("num.partitions"));
+  if (options.is_set("default.replication.factor"))
+    out.replication_factor = static_cast<int16_t>(options.integer("default.replication.factor"));
+  out.offsets_partitions = static_cast<int32_t>(options.integer("offsets.topic.num.partitions"));
   out.request_timeout_ms = static_cast<int32_t>(options.integer("request.timeout.ms"));
   return out;
 }

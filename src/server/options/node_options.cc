@@ -584,6 +584,11 @@ class OptionsChecker {
 
 }  // namespace
 
+DefaultsWish NodeOptions::defaults_wish() const {
+  const int64_t min_isr = is_set(kMinIsr) ? std::min<int64_t>(integer(kMinIsr), INT16_MAX) : 0;
+  return {.accepts_moldau = text(kDefaultsKey) != "kafka", .min_isr = static_cast<int16_t>(min_isr)};
+}
+
 std::string NodeOptions::text(std::string_view key) const {
   if (const auto at = given.find(key); at != given.end()) return at->second;
   const config::Key* known = config::find(config::broker_keys(), key);
@@ -614,6 +619,9 @@ config::Properties default_properties(config::Properties given) {
       {"listeners", "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093"},
       {"controller.listener.names", "CONTROLLER"},
       {"log.dirs", "data"},
+  };
+  const config::Properties beside_kafkas = {
+      // with Kafka's defaults, the internal topics need three brokers
       {"offsets.topic.replication.factor", "1"},
       {"transaction.state.log.replication.factor", "1"},
       {"transaction.state.log.min.isr", "1"},
@@ -623,6 +631,9 @@ config::Properties default_properties(config::Properties given) {
   if (const auto id = given.find("broker.id"); id != given.end()) given.try_emplace("node.id", id->second);
   if (const auto dir = given.find("log.dir"); dir != given.end()) given.try_emplace("log.dirs", dir->second);
   for (const auto& [key, value] : defaults) given.try_emplace(key, value);
+  if (const auto whose = given.find(kDefaultsKey);
+      whose != given.end() && config::trim(whose->second) == "kafka")
+    given.insert(beside_kafkas.begin(), beside_kafkas.end());
   std::string address = "127.0.0.1:9093";
   const std::string controllers = given.find("controller.listener.names")->second + "://";
   for (std::string_view entry : config::split_list(given.find("listeners")->second))

@@ -8,6 +8,7 @@
 
 #include "base/ids.h"
 #include "config/properties.h"
+#include "metadata/defaults.h"
 #include "server/options/listener.h"
 
 namespace moldau::server {
@@ -55,7 +56,8 @@ struct NodeOptions {
 
   // Whether nobody but this node can lead the quorum.
   bool is_only_voter() const { return is_controller && voters.size() == 1; }
-  // A key's value, the default if it isn't set. The key exists and the value is valid: both were checked.
+  DefaultsWish defaults_wish() const;
+  // A key's value, Kafka's default if it isn't set. The key exists and the value is valid: both were checked.
   std::string text(std::string_view key) const;
   int64_t integer(std::string_view key) const;
   double number(std::string_view key) const;

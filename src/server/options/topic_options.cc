@@ -4,6 +4,7 @@
 
 #include "base/simulation_hooks.h"
 #include "config/cleanup_pause.h"
+#include "config/defaults.h"
 #include "config/resolution.h"
 #include "config/tier/tier_options.h"
 #include "config/value.h"
@@ -148,7 +149,7 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   // After decide_tiering(), because this pause does not mean that the tiering configuration may be wrong.
   if (out.mirror && is_failed_copy(*out.mirror, image.topic(topic))) out.log.cleanup_paused = true;
   out.rules = produce_rules(values, out.log.cleanup_compact);
-  out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
+  out.min_insync_replicas = config::topic_min_isr(image.config(ConfigType::kTopic, topic, kMinIsr), broker);
   out.quorum_required_acks = quorum_required_acks(image, topic);
   out.quorum_acks_opt_in = quorum_acks_opt_in(image, topic);
   out.unclean_leader_election = values.flag("unclean.leader.election.enable");

@@ -4,6 +4,7 @@
 
 #include "config/cleanup_pause.h"
 #include "config/value.h"
+#include "metadata/defaults.h"
 #include "metadata/topic_names.h"
 #include "object_store/open/open_store.h"
 #include "ports/configs.h"
@@ -93,8 +94,7 @@ Status TierSide::start(const std::string& cluster_id) {
 }
 
 void TierSide::apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta) {
-  const auto of_broker = [](const ConfigResource& resource) { return resource.type == ConfigType::kBroker; };
-  if (delta->before->empty() || std::ranges::any_of(delta->configs, of_broker)) set_limits(*image);
+  if (delta->before->empty() || std::ranges::any_of(delta->configs, bears_on_brokers)) set_limits(*image);
   if (has_unguarded_tiering(*image) && !has_unguarded_tiering(*delta->before))
     p_.runtime.logger().warn(
         "tiered",

@@ -23,14 +23,18 @@ struct Settings {
 // Combines the broker's keys, which cannot change at run time, with those of a group. Any lane may use it.
 class SettingsSource {
  public:
-  explicit SettingsSource(const config::Properties& given);
+  SettingsSource(const config::Properties& given, BrokerId self);  // `given` outlives it
+  Duration lock_duration(const ClusterImage& image, std::string_view group) const;
   Settings resolve(const ClusterImage& image, std::string_view group) const;
 
  private:
   struct Bounded {
     int32_t fallback = 0, min = 0, max = INT32_MAX;
+    int32_t value(const std::string* own) const;
   };
-  Bounded lock_duration_ms_, delivery_limit_, max_locks_, backoff_ms_, max_backoff_ms_;
+  const config::Properties& given_;
+  BrokerId self_;
+  Bounded lock_duration_ms_, delivery_limit_, max_locks_;
 };
 
 }  // namespace moldau::delivery

@@ -27,7 +27,7 @@ struct Shares::PerLane {
   uint64_t last_number = 0;
 };
 
-Shares::Shares(const Parts& parts) : parts_(parts), settings_(parts.given) {
+Shares::Shares(const Parts& parts) : parts_(parts), settings_(parts.given, parts.self) {
   for (size_t i = 0; i < parts.partitions.lanes(); ++i) {
     PartitionLane& lane = parts.partitions.lane(i);
     lanes_.push_back(
@@ -136,8 +136,7 @@ void Shares::release(io::Lane& from, ports::ShareMember member) {
 }
 
 int32_t Shares::lock_duration_ms(const io::Lane& lane, std::string_view group) const {
-  return static_cast<int32_t>(
-      to_ms(settings_.resolve(parts_.images.current(lane), group).rules.lock_duration));
+  return static_cast<int32_t>(to_ms(settings_.lock_duration(parts_.images.current(lane), group)));
 }
 
 // ---- reports

@@ -34,6 +34,7 @@ class Shares final : public ports::SharesPort {
     ports::ShareStatePort& state;
     ports::DeadLettersPort& dead_letters;
     const config::Properties& given;
+    BrokerId self = kNoBroker;
   };
 
   explicit Shares(const Parts& parts);

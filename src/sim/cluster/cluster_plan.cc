@@ -211,6 +211,17 @@ void draw_configs(Prng& prng, ClusterPlan& plan) {
   if (prng.chance(50)) plan.node_configs["moldau.disk.reserve.bytes"] = "0";
 }
 
+// The perils of logs that are not synced keep more of the seeds with Kafka's defaults.
+void draw_defaults(Prng& prng, ClusterPlan& plan) {
+  const bool loses_nothing = plan.peril == DiskPeril::kNone || plan.peril == DiskPeril::kFlushed;
+  plan.moldau_defaults = plan.min_isr == 2 && plan.replicas >= 3 && prng.chance(loses_nothing ? 70 : 25);
+  if (!plan.moldau_defaults) return;
+  // The administrator also lowers factors to 2, whose default min ISR of 1 lets a single disk hold records.
+  if (!plan.administration || (loses_nothing && plan.victim == 0 && !plan.damage && !plan.recovery))
+    plan.topic_configs.erase("min.insync.replicas");
+  plan.topic_configs.erase("flush.messages");
+}
+
 }  // namespace
 
 ClusterPlan draw_cluster_plan(Prng& prng, std::optional<Feature> forced) {
@@ -237,6 +248,7 @@ ClusterPlan draw_cluster_plan(Prng& prng, std::optional<Feature> forced) {
   plan.registry = draw_feature(prng, Feature::kRegistry, plan, forced);
   if (plan.registry)
     plan.node_configs.insert({{"log.initial.task.delay.ms", "100"}, {"log.cleaner.backoff.ms", "500"}});
+  draw_defaults(prng, plan);
   return plan;
 }
 
@@ -257,9 +269,10 @@ std::string ClusterPlan::text() const {
   if (peril != DiskPeril::kAnyLoss) names.insert(names.begin(), perils[static_cast<size_t>(peril)]);
   for (const VictimFault fault : victim_faults)
     names.push_back(kVictimFaultNames.at(static_cast<size_t>(fault)));
-  return fmt::format("{} nodes, {} topics x {} partitions, min ISR {}{}{}{}{}, {}",
+  return fmt::format("{} nodes, {} topics x {} partitions, min ISR {}{}{}{}{}{}, {}",
                      first_broker() + brokers - 1, topics, partitions, min_isr,
-                     eligible_leaders ? ", ELR" : "", tiny_limit_percent > 0 ? ", tiny limits" : "",
+                     moldau_defaults ? " by default" : "", eligible_leaders ? ", ELR" : "",
+                     tiny_limit_percent > 0 ? ", tiny limits" : "",
                      quorum_acks ? fmt::format(", k {} of {}", k, replicas) : "",
                      victim > 0 ? fmt::format(", node {} is bad", victim) : "", fmt::join(names, ", "));
 }

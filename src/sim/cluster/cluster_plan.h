@@ -47,6 +47,8 @@ struct ClusterPlan {
   int topics = 1;
   int partitions = 1;  // each
   int min_isr = 2;
+  bool moldau_defaults =
+      false;  // no file and no topic sets the min ISR or the syncs; otherwise Kafka's defaults
   std::map<std::string, std::string> topic_configs = {};
   std::map<std::string, std::string> node_configs = {};  // override the simulation's usual ones
   int64_t snapshot_every_bytes = 1'000'000;

@@ -63,6 +63,17 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
     properties["metadata.max.retention.bytes"] = "8000";
   }
   if (plan.peril == DiskPeril::kFlushed) properties["log.flush.interval.messages"] = "1";
+  properties["moldau.defaults"] = plan.moldau_defaults ? "moldau" : "kafka";
+  if (plan.moldau_defaults) {
+    properties.erase("min.insync.replicas");
+    properties.erase("log.flush.interval.messages");
+    // A topic that is created while brokers are down has fewer replicas, so it needs disks that lose nothing.
+    if ((plan.peril == DiskPeril::kNone || plan.peril == DiskPeril::kFlushed) && !plan.damage &&
+        plan.victim == 0 && !plan.recovery && !plan.half_dead)
+      for (const char* key : {"offsets.topic.replication.factor", "transaction.state.log.replication.factor",
+                              "transaction.state.log.min.isr"})
+        properties.erase(key);
+  }
   for (const auto& [key, value] : plan.node_configs) properties[key] = value;
   return properties;
 }

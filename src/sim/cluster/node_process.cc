@@ -5,7 +5,7 @@
 namespace moldau::sim {
 
 config::Properties single_node_properties(const std::string& host) {
-  config::Properties properties = server::default_properties();
+  config::Properties properties = server::default_properties({{"moldau.defaults", "kafka"}});
   properties["listeners"] = "PLAINTEXT://" + host + ":9092,CONTROLLER://" + host + ":9093";
   properties["controller.quorum.voters"] = "1@" + host + ":9093";
   properties["log.dirs"] = "/data";

@@ -23,6 +23,7 @@ QueueAdmin::QueueAdmin(QueueContext& queue, const QueueObserver& observer, int16
                      {"share.delivery.count.limit", std::to_string(queue.rules.delivery_limit)},
                      {"share.isolation.level", queue.committed_only ? "read_committed" : "read_uncommitted"}},
       client_(queue.machine) {
+  group_configs_["errors.deadletterqueue.topic.name"] = "";
   if (!queue.rules.dead_letters) return;
   dead_letter_configs_["errors.deadletterqueue.group.enable"] = "true";
   dead_letter_configs_.erase("internal.segment.bytes");  // a batch of letters could exceed it

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/value.h"
+#include "metadata/defaults.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/list_offsets.h"
@@ -87,14 +88,16 @@ void MetadataTopic::create() {
   topic.name = kRemoteLogMetadataTopic;
   topic.num_partitions = wanted.partitions;
   topic.replication_factor = wanted.replication_factor;
-  topic.configs = {{"cleanup.policy", "delete"},
-                   {"retention.ms", "-1"},
-                   {"retention.bytes", "-1"},
-                   {"flush.messages", "1"},
-                   {"max.message.bytes", "1048588"},
-                   {"unclean.leader.election.enable", "false"},
-                   {"min.insync.replicas",
-                    request.arena.keep(std::to_string(std::min(wanted.min_isr, wanted.replication_factor)))}};
+  topic.configs = {{"cleanup.policy", "delete"},     {"retention.ms", "-1"},
+                   {"retention.bytes", "-1"},        {"flush.messages", "1"},
+                   {"max.message.bytes", "1048588"}, {"unclean.leader.election.enable", "false"}};
+  const bool follows_brokers =
+      std::cmp_equal(wanted.replication_factor, standard) && defaults_in_force(*image_) != Defaults::kKafka;
+  if (follows_brokers) topic.replication_factor = -1;
+  if (!follows_brokers || wanted.min_isr != config::TierMetadataOptions{}.min_isr ||
+      !min_isr_follows_replicas(*image_))
+    topic.configs.push_back(
+        {kMinIsr, request.arena.keep(std::to_string(std::min(wanted.min_isr, wanted.replication_factor)))});
   creating_ = true;
   parts_.controller.submit(
       {.lane = &parts_.runtime.tier_lane(), .version = protocol::CreateTopicsRequest::kVersions.last},

@@ -28,6 +28,7 @@ def described(at, group):
 
 @case()
 def consume_accepts_only_what_it_has_written(context):
+    context.use_kafka_defaults()
     node = node_with_jobs(context)
     moldau(node, "config", "alter", "group", "q", "--set", "share.auto.offset.reset=earliest")
     assert take(node, "-n", "3") == [0, 1, 2]

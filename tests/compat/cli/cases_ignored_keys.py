@@ -27,6 +27,7 @@ def run_suggested(node, message):
 
 @case()
 def overridden_keys_are_reported_with_the_command_that_sets_them(context):
+    context.use_kafka_defaults()
     node = context.new_broker(kind="moldau").start()
     moldau(node, "config", "alter", "broker", "1", "--set", "log.retention.ms=1000")
     node.stop()

@@ -193,6 +193,7 @@ def librdkafka_lists_the_cluster(context):
 @case()
 def librdkafka_describes_configs(context):
     """Every key of a topic and of a broker with the value and source that Apache Kafka gives it."""
+    context.use_kafka_defaults()
     from recording import OURS, Normaliser, load
     broker = context.broker
     create(broker, context.topic(), config={"retention.ms": "1234567", "cleanup.policy": "compact,delete"})

@@ -259,6 +259,7 @@ def epochs(data):
 
 @case()
 def s80_a_restarted_follower_goes_on_in_the_current_epoch(context):
+    context.use_kafka_defaults()
     cluster, name = context.cluster, context.topic()
     create(cluster, name, [1, 2, 4])
     produce(cluster, name)

@@ -49,11 +49,13 @@ def only_complete_log_returns_last(context, quorum):
 
 @case()
 def an_ordinary_topic_waits_for_the_only_complete_log(context):
+    context.use_kafka_defaults()
     only_complete_log_returns_last(context, quorum=False)
 
 
 @case()
 def a_quorum_topic_waits_for_the_only_complete_log(context):
+    context.use_kafka_defaults()
     only_complete_log_returns_last(context, quorum=True)
 
 

@@ -30,7 +30,7 @@ def migrate_check_reads_the_cluster_and_the_file(context):
     node = context.new_broker({"num.io.threads": "3"}, kind="moldau").start()
     set_quota(node)
     report = migrate_check(node)
-    assert report["ready"] and checks(report["warnings"]) == {"configuration"}, report
+    assert report["ready"] and checks(report["warnings"]) == {"configuration", "defaults"}, report
     assert "server.properties, broker 1: num.io.threads=3 has no effect" in messages(report["warnings"])
 
     command = [MOLDAU, "migrate", "check", "-b", node.bootstrap]
@@ -117,7 +117,7 @@ def migrate_check_leads_a_kafka_node_to_moldau(context):
     heartbeat_of_both_groups(node, -1)
     run_suggested_commands(report)
     report = wait_for_blockers(node, {"configuration"})
-    assert checks(report["warnings"]) == {"configuration", "client_telemetry"}
+    assert checks(report["warnings"]) == {"configuration", "client_telemetry", "defaults"}
     node.stop()
 
     for key in refused:

@@ -138,6 +138,7 @@ def test_a_gap_that_may_hide_a_tombstone_or_a_marker_fails(context):
 
 
 def test_a_copy_that_has_lost_its_tail_takes_no_gap_there(context):
+    context.use_kafka_defaults()
     source, mirror = mirrored(context, t=three(configs=COMPACTED))
     target, size = mirror.target, len(mirror.target.log_bytes("t"))
     shorter = {**COMPACTED, "delete.retention.ms": "424242"}  # a new limit is stored at once

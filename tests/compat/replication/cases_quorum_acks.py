@@ -358,6 +358,7 @@ def s58_a_topic_without_k_loses_nothing_with_its_leader_in_a_cluster_with_the_fe
 
 @case()
 def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
+    context.use_kafka_defaults()
     cluster = start(context)
     topic = quorum_topic(context, cluster)
     assert produce(cluster.brokers[1], topic, acks=3)["error_code"] == 0

@@ -248,6 +248,7 @@ def test_a_demoted_broker_leads_only_if_no_other_can(context):
 
 
 def test_a_segment_rolls_while_flushes_occupy_the_pool(context):
+    context.use_kafka_defaults()
     broker = context.new_broker({"log.segment.bytes": str(1 << 20)})
     disk = StalledDisk(broker, broker.data / "t-")
     create_unreplicated(broker.start(), "t", 24)

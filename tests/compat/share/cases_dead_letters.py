@@ -46,6 +46,7 @@ def dead_letters_are_split_and_omit_only_oversized_copies(context):
 
 @case()
 def dead_letters_outlive_their_deleted_records(context):
+    context.use_kafka_defaults()
     queue = Queue(context, COPIES)
     reject(queue, b"deleted", b"kept")
     queue.leader.call("DeleteRecords", 2, delete_records("jobs", (0, 1)))
@@ -56,6 +57,7 @@ def dead_letters_outlive_their_deleted_records(context):
 
 @case()
 def removing_the_dead_letter_setting_frees_the_partition(context):
+    context.use_kafka_defaults()
     queue = Queue(context, COPIES)
     reject(queue, b"bad")
     wait_until(lambda: metrics(queue.leader)["moldau_dead_letter_failures_total"], 30, "a failed attempt")
@@ -84,6 +86,7 @@ def missing_dead_letter_topic_holds_the_record_and_is_reported(context):
 
 @case()
 def next_leader_writes_the_dead_letters_of_a_killed_one(context):
+    context.use_kafka_defaults()
     queue = Queue(context, COPIES, kinds=["moldau"] * 3)
     reject(queue, b"bad")
     queue.add(b"good")

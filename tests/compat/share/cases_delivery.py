@@ -53,6 +53,7 @@ def share_group_reads_only_committed_records(context):
 
 @case()
 def share_group_passes_a_released_record_that_was_compacted(context):
+    context.use_kafka_defaults()
     queue = Queue(context, topic={"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0"})
     member = queue.member()
     queue.add(b"old", key=b"a", base_time=1000)

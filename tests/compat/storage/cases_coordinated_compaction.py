@@ -45,6 +45,7 @@ def write_until(leader, condition, what):
 
 @case()
 def tombstones_and_markers_wait_for_an_absent_replica(context):
+    context.use_kafka_defaults()
     cluster = Cluster(context, ["moldau"] * 3, properties=BROKER)
     cluster.start()
     first, second, absent = cluster.brokers.values()

@@ -133,6 +133,7 @@ def test_a_large_append_costs_one_sync_of_its_segment(context, size):
 
 @pytest.mark.parametrize("size, sync", [(100, JOURNAL), (140_000, "fdatasync /synced-0/*.log")], ids=["small", "large"])
 def test_an_append_waits_for_its_sync(context, size, sync):
+    context.use_kafka_defaults()
     node, syncs = counted_node(context)
     create_on(node, "unsynced", [1])
     wait_until_led(node, "unsynced")
@@ -280,6 +281,7 @@ def counted_follower(context, properties=None):
 
 
 def test_a_follower_goes_on_fetching_while_it_syncs(context):
+    context.use_kafka_defaults()
     cluster, syncs = counted_follower(context)
     leader, follower = cluster.brokers.values()
     create(cluster, "unsynced", [1, 2], configs={"min.insync.replicas": "2"})

@@ -6,6 +6,7 @@ from harness.waiting import wait_until
 
 
 def test_internal_topics_follow_the_synced_topics_unless_they_have_a_setting(context):
+    context.use_kafka_defaults()
     node = context.broker
 
     def expect_synced(count):

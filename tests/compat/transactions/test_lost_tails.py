@@ -15,6 +15,7 @@ INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE = 47, 48
 
 @pytest.fixture
 def node(context):
+    context.use_kafka_defaults()
     started = context.new_broker({"transaction.state.log.num.partitions": "1"}).start()
     create_on(started, "out", [1], configs={"retention.ms": "-1", "segment.ms": str(2**62)})  # the records are from 1970
     return started
