@@ -14,6 +14,7 @@ namespace {
 
 constexpr int64_t kUnstableOffset = -1;
 constexpr size_t kGroupsAtOnce = 1000;
+constexpr std::string_view kAnyGroup = "~any-group";  // only an ACL for all groups is likely to cover it
 
 using GroupsAt = std::vector<std::pair<std::string, BrokerId>>;
 
@@ -152,6 +153,29 @@ Status read_all_groups(Cluster& cluster, const mirror::NameFilter& filter, std::
     return {};
   };
   return ask_about_groups<protocol::OffsetFetchRequest>(cluster, groups, {2, 7}, make, take);
+}
+
+Status check_sees_all_groups(Cluster& source, const MirrorStatus& status) {
+  const mirror::Settings& settings = status.settings;
+  if (settings.values.contains(mirror::kGroupsInclude) || !settings.groups().matches(kAnyGroup)) return {};
+  TRY_ASSIGN(const auto metadata, source.metadata({}));
+  if (metadata->brokers.empty()) return {};
+  const auto make = [](const std::string& name) {
+    return protocol::OffsetFetchRequest{.group_id = name, .topics = std::nullopt};
+  };
+  const auto take = [&](const std::string& /*name*/, const auto& reply) -> Status {
+    if (!reply) return std::unexpected(reply.error());
+    if (static_cast<ErrorCode>((*reply)->error_code) != ErrorCode::kGroupAuthorizationFailed) return {};
+    return fail(
+        ErrorCode::kGroupAuthorizationFailed,
+        fmt::format(
+            "the source hides groups from this user, so their offsets may be missing here. Allow it "
+            "to describe the group '*' there, or name the groups to copy with `moldau mirror start {0} "
+            "--groups`, or copy none with `moldau mirror start {0} --exclude-groups '.*'`",
+            status.name));
+  };
+  const GroupsAt probe{{std::string(kAnyGroup), BrokerId(metadata->brokers.front().node_id)}};
+  return ask_about_groups<protocol::OffsetFetchRequest>(source, probe, {2, 7}, make, take);
 }
 
 Result<ClusterFacts> read_group_facts(Cluster& cluster, const MirrorStatus& status) {

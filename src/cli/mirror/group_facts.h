@@ -8,6 +8,8 @@ namespace moldau::cli {
 // Keeps the offsets in the partitions of `facts.ranges`.
 Status read_all_groups(Cluster& cluster, const mirror::NameFilter& filter, std::set<std::string> expected,
                        ClusterFacts& facts);
+// ListGroups silently leaves out the groups that the user may not describe. Passes if the mirror selects its groups.
+Status check_sees_all_groups(Cluster& source, const MirrorStatus& status);
 Result<ClusterFacts> read_group_facts(Cluster& cluster, const MirrorStatus& status);  // needs no leaders
 // A group whose members consume some of the topics; empty if there is none.
 Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& status,

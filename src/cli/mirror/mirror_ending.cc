@@ -289,8 +289,10 @@ void rewind_groups(Session& session, const ClusterFacts& before, const MirrorSta
 Status promote_mirror(Session& session, const MirrorEnding& options) {
   TRY_ASSIGN(const MirrorStatus status, mirror_status(session.cluster, options.scope));
   TRY(status.check_has_topics());
-  return with_mirror_source(session, status, options.source,
-                            [&](Cluster& source) { return Promotion(session, source, options).run(); });
+  return with_mirror_source(session, status, options.source, [&](Cluster& source) -> Status {
+    TRY(check_sees_all_groups(source, status));
+    return Promotion(session, source, options).run();
+  });
 }
 
 Status stop_mirror(Session& session, const MirrorEnding& options) {
