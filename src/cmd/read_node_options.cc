@@ -38,6 +38,15 @@ Status check_latin1_directory(const std::string& path) {
                   latin1, path));
 }
 
+// Kafka's default is in the temporary directory, which a reboot may empty. A node that has data there keeps it.
+void default_to_lasting_directory(config::Properties& given) {
+  const auto whose = given.find(kDefaultsKey);
+  if (given.contains("log.dir") || (whose != given.end() && config::trim(whose->second) == "kafka")) return;
+  const std::string kafkas(config::find_broker_key("log.dir")->default_value.value_or(""));
+  if (real_path("data/meta.properties") || !real_path(kafkas + "/meta.properties"))
+    given.try_emplace("log.dirs", "data");
+}
+
 std::string config_arguments(const NodeConfiguration& command) {
   std::error_code error;
   const std::string file =
@@ -138,6 +147,7 @@ class NodeOptionsReader {
     TRY_ASSIGN(config::Properties given, resolve(environment));
     // An environment that says what the node's roles are stands for a whole file, as in Kafka's container.
     const bool is_single_node = command_.file.empty() && !environment.properties.contains("process.roles");
+    if (!is_single_node) default_to_lasting_directory(given);
     checked = server::check_node_options(is_single_node ? server::default_properties(given) : given);
     // The variables of a broker in ZooKeeper mode have no controller listener. Report the mode, not that consequence.
     if (is_single_node && !checked.errors.empty() && given.contains("zookeeper.connect"))
