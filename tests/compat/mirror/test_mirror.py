@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from compat.defaults import plain
 from compat.mirror.mirroring import Mirror, commit, committed, fetched, node, now_ms, produced, sources, without_epochs, write
 from compat.mirror.scripted_source import Log, ScriptedSource
 from compat.security.users import SCRAM_MODULE, add_sasl_listener
@@ -292,6 +293,8 @@ def test_a_secured_source_with_read_rights_and_a_rotated_password(context):
     mirror.until_equal()
     assert not any(b"canary" in path.read_bytes() for path in mirror.target.folder.rglob("*log"))
 
+    assert "hides groups" in mirror.run("promote", code=1)
+
     moldau_json(source, "acl add --allow-principal User:reader --cluster --operation Describe")
     moldau_json(mirror.target, "acl add --allow-principal User:revoked --topic t --operation Read")
     shown = mirror.run("acls")
@@ -299,6 +302,16 @@ def test_a_secured_source_with_read_rights_and_a_rotated_password(context):
     assert "--yes" in mirror.run("acls", "--apply", "--remove", code=1)
     mirror.run("acls", "--apply", "--remove", "--yes")
     assert [row["principal"] for row in moldau_json(mirror.target, "acl list")] == ["User:reader"]
+
+
+def test_a_copy_is_no_less_durable_than_its_source(context):
+    source = node(context, "source")
+    create_on(source, "t", [1], configs={"min.insync.replicas": "3", "flush.messages": "5"})
+    create_on(source, "plain", [1], configs={"flush.messages": "500"})
+    mirror = Mirror(context, source, node(context, "target", {"log.flush.interval.messages": "100"})).create()
+    mirror.until_equal()
+    stored = [[plain.shown(mirror.target, topic, key)[0] for key in ("min.insync.replicas", "flush.messages")] for topic in ("t", "plain")]
+    assert stored == [["3", "5"], ["1", "100"]]
 
 
 def test_a_tiered_quorum_copy_goes_on_after_its_leader_and_the_controller_are_killed(context):
@@ -346,7 +359,7 @@ def test_a_copy_with_a_placeholder_is_whole_on_the_broker_that_fills_it(context)
 def test_a_new_replica_of_a_tiered_copy_continues_from_the_bucket(context):
     source = source_with(context)
     cluster = support.tiered_cluster(context, 2, sources(context)).start()
-    mirror = Mirror(context, source, cluster).create(*(f"-c{k}={v}" for k, v in support.TIERED.items()))
+    mirror = Mirror(context, source, cluster).create("-r", "1", *(f"-c{k}={v}" for k, v in support.TIERED.items()))
     for start in range(0, 30, 10):
         support.write(source, "t", start, start + 10)
         mirror.partition("t", high_watermark=start + 10)
