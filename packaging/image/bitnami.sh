@@ -37,22 +37,6 @@ rename_listener_variables() {
   done
 }
 
-# Bitnami gives internal topics one replica in every cluster. They keep Kafka's three on a broker that is one of three or more voters,
-# because such a cluster has three brokers. Other nodes cannot tell how many brokers there are.
-default_to_one_replica() {
-  local roles=${KAFKA_CFG_PROCESS_ROLES:-} voters
-  voters=$(setting controller.quorum.voters || setting controller.quorum.bootstrap.servers || true)
-  voters=${KAFKA_INITIAL_CONTROLLERS:-$voters}
-  [[ -z $file && $roles == *broker* && ($roles != *controller* || $voters != *,*,*) ]] || return 0
-  if [[ $roles != *controller* || $voters == *,* ]] && ! is_set offsets.topic.replication.factor; then
-    echo "moldau image: internal topics get one replica, as in Bitnami's image. See docs/start/containers.md#bitnamis-image" >&2
-  fi
-  set_default offsets.topic.replication.factor 1
-  set_default share.coordinator.state.topic.replication.factor 1
-  if [ "$(setting transaction.state.log.min.isr || echo 1)" = 1 ]; then set_default transaction.state.log.replication.factor 1; fi
-  if [ "$(setting transaction.state.log.replication.factor)" = 1 ]; then set_default transaction.state.log.min.isr 1; fi
-}
-
 # bitnami_path NAME: the file in either of Bitnami's configuration directories.
 bitnami_path() {
   if [ -e "/bitnami/kafka/config/$1" ]; then echo "/bitnami/kafka/config/$1"; else echo "/opt/bitnami/kafka/config/$1"; fi
@@ -177,7 +161,6 @@ admit_users_of_brokers() {
 translate_bitnami() {
   read_indirect_variables
   rename_listener_variables
-  default_to_one_replica
   translate_client_auth
   if uses_tls; then translate_stores; fi
   translate_jaas_file

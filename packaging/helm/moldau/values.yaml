@@ -18,13 +18,12 @@ separateControllers:
   storage:
     size: 10Gi
 
-# Keys of server.properties. They override the chart's defaults: a replication factor of 3 and
-# min.insync.replicas=2, or less in a smaller cluster.
+# Keys of server.properties.
 # A list is joined, and a block keeps its line breaks. Backslashes are escapes, as in a properties file.
 # Quote a name or password that looks like a number or a boolean, and a number from 2^53 on. Otherwise the chart refuses it.
 # If a key has the type `password` or holds a plugin's secret, the file is stored in a Secret instead of a ConfigMap.
 config: {}
-# min.insync.replicas in `config` counts only at the first start. To change it later, run `moldau config alter` and repeat the value here.
+# The cluster stores the first min.insync.replicas that `config` sets. To change it later, run `moldau config alter` and repeat the value here.
 appliedMinInsyncReplicas: 0
 
 # Topics, users, ACLs and quotas in the format of `moldau apply`, here or with --set-file apply=cluster.yaml. A job applies them

@@ -117,8 +117,8 @@ def the_start_script_of_the_image_refuses_incomplete_security_variables(context)
 
 
 @case()
-def the_start_script_of_the_image_lowers_replication_unless_three_brokers_are_certain(context):
+def the_start_script_of_the_image_sets_no_replication_factor(context):
     three = "0@a:9093,1@b:9093,2@c:9093"
-    for roles, voters, lowered in (("controller,broker", "0@a:9093,1@b:9093", 3), ("broker", three, 3), ("controller,broker", three, 0)):
+    for roles, voters in (("controller,broker", "0@a:9093,1@b:9093"), ("broker", three)):
         done = configured_by_image({"KAFKA_CFG_PROCESS_ROLES": roles, "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": voters})
-        assert done.returncode == 0 and done.stdout.count("_REPLICATION_FACTOR=1\n") == lowered, done
+        assert done.returncode == 0 and "_REPLICATION_FACTOR" not in done.stdout, done

@@ -163,7 +163,7 @@ def test_storage_and_security_change_only_with_a_new_stateful_set(release):
 
 def test_a_changed_min_isr_is_reported(release):
     release.apply({"replicas": 1, "controllers": 1})
-    assert "--set min.insync.replicas=2" in release.apply({"replicas": 3}).stdout
+    release.apply({"config": {"min.insync.replicas": 2}})
     values = {"config": {"min.insync.replicas": 3}}
     assert "--set min.insync.replicas=3" in release.refusal(values)
     release.apply(values | {"appliedMinInsyncReplicas": 3})

@@ -133,7 +133,7 @@ def test_package_image_serves_groups_in_a_small_cluster_of_bitnami(new_container
     started(new_container(shared | {"KAFKA_CFG_PROCESS_ROLES": "controller", "KAFKA_CFG_LISTENERS": "CONTROLLER://:9093",
                                     "KAFKA_CFG_ADVERTISED_LISTENERS": "CONTROLLER://localhost:9093"}))
     broker = new_container(shared | {"KAFKA_CFG_NODE_ID": "2", "KAFKA_CFG_PROCESS_ROLES": "broker", "KAFKA_CFG_LISTENERS": "PLAINTEXT://:9092"})
-    assert "internal topics get one replica" in started(broker).output()
+    started(broker)
     wait_for_coordinators(host=broker.host)
 
 

@@ -125,18 +125,10 @@ listener.security.protocol.map: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 {{- $voters = append $voters (printf "%d@%s%s-%d.%s:9093" (add . (ternary 1000 0 $separate))
     (include "moldau.name" $) (ternary "-controller" "" $separate) . (include "moldau.domain" $)) }}
 {{- end }}
-{{- $factor := min 3 .Values.replicas }}
 {{- $keys := dict
     "controller.quorum.voters" (join "," $voters)
     "controller.listener.names" "CONTROLLER"
-    "log.dirs" "/var/lib/kafka/data/log"
-    "default.replication.factor" $factor
-    "offsets.topic.replication.factor" $factor
-    "transaction.state.log.replication.factor" $factor
-    "transaction.state.log.min.isr" (max 1 (sub $factor 1))
-    "share.coordinator.state.topic.replication.factor" $factor
-    "share.coordinator.state.topic.min.isr" (max 1 (sub $factor 1))
-    "min.insync.replicas" (max 1 (sub $factor 1)) }}
+    "log.dirs" "/var/lib/kafka/data/log" }}
 {{- $keys = merge $keys (include "moldau.securityKeys" . | fromYaml) }}
 {{- if (.Values.rack).enabled }}
 {{- $_ := set $keys "replica.selector.class" "org.apache.kafka.common.replica.RackAwareReplicaSelector" }}

@@ -21,12 +21,10 @@
   {{- fail (printf "Changing the voters could split the quorum. Keep controllers, separateControllers.enabled and clusterDomain as installed.\nInstalled: %s\nRequested: %s" $old $new) }}
 {{- end }}
 
-{{- $old = include "moldau.property" (list "min.insync.replicas" $before) | default "1" }}
-{{- $new = include "moldau.property" (list "min.insync.replicas" $after) | default "1" }}
-{{- /* The chart's default follows the number of brokers. NOTES.txt reports that change. */}}
-{{- $resized := and (not (hasKey (.Values.config | default dict) "min.insync.replicas")) (ne (int (dig "spec" "replicas" 0 $brokers)) (int .Values.replicas)) }}
-{{- if and $before (ne $old $new) (not $resized) (ne (int .Values.appliedMinInsyncReplicas) (int $new)) }}
-  {{- fail (printf "min.insync.replicas changes from %s to %s, but the file counts only at the cluster's first start. Run\n  kubectl -n %s exec %s-0 -- moldau config alter broker default --set min.insync.replicas=%s\nand repeat the upgrade with --set appliedMinInsyncReplicas=%s" $old $new $namespace $name $new $new) }}
+{{- $old = include "moldau.property" (list "min.insync.replicas" $before) }}
+{{- $new = include "moldau.property" (list "min.insync.replicas" $after) }}
+{{- if and $old $new (ne $old $new) (ne (int .Values.appliedMinInsyncReplicas) (int $new)) }}
+  {{- fail (printf "min.insync.replicas changes from %s to %s, but the cluster keeps the value that it has stored. Run\n  kubectl -n %s exec %s-0 -- moldau config alter broker default --set min.insync.replicas=%s\nand repeat the upgrade with --set appliedMinInsyncReplicas=%s" $old $new $namespace $name $new $new) }}
 {{- end }}
 
 {{- $claim := printf "data-%s-%d" $name (int .Values.replicas) }}
