@@ -216,8 +216,9 @@ void draw_defaults(Prng& prng, ClusterPlan& plan) {
   const bool loses_nothing = plan.peril == DiskPeril::kNone || plan.peril == DiskPeril::kFlushed;
   plan.moldau_defaults = plan.min_isr == 2 && plan.replicas >= 3 && prng.chance(loses_nothing ? 70 : 25);
   if (!plan.moldau_defaults) return;
-  // The administrator also lowers factors to 2, whose default min ISR of 1 lets a single disk hold records.
-  if (!plan.administration || (loses_nothing && plan.victim == 0 && !plan.damage && !plan.recovery))
+  // The default min ISR of two replicas is 1, which lets a single disk hold records.
+  const bool lowers_factors = plan.administration || plan.compaction;
+  if (!lowers_factors || (loses_nothing && plan.victim == 0 && !plan.damage && !plan.recovery))
     plan.topic_configs.erase("min.insync.replicas");
   plan.topic_configs.erase("flush.messages");
 }
