@@ -169,10 +169,12 @@ class PowerOutages {
     }
   }
 
-  // A change of the replicas or of k can leave the absent broker as the only one known to be complete.
+  // A change of the replicas or of k can leave the absent broker as the only one known to be complete, or as the
+  // only witness of a conflict that it raised before the outage.
   bool may_wait(const TopicPartition& id) {
     const PartitionRegistration& p = *image().partition(id);
-    return !p.has_leader() && absent_ && reconfigured_.contains(id) && p.isr.size() + p.elr.size() == 1 &&
+    return !p.has_leader() && absent_ && reconfigured_.contains(id) &&
+           (p.isr.size() + p.elr.size() == 1 || p.in_conflict.contains(BrokerId(absent_->id))) &&
            p.is_clean_member(BrokerId(absent_->id));
   }
 
