@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "controller/partition/partition_change.h"
 #include "controller/testdata/controller_requests.h"
 
 namespace moldau {
