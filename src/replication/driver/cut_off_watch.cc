@@ -46,9 +46,18 @@ void CutOffWatch::on_heartbeat(const protocol::BrokerHeartbeatResponse& response
 }
 
 void CutOffWatch::renew_leases() {
-  const Instant renewed = lease_.on_response(p_.lane.clock().now());
-  const Instant end = replaced_ == 0 ? renewed : Instant::min();
+  const Instant now = p_.lane.clock().now();
+  const Instant renewed = lease_.on_response(now);
+  if (renewed == Instant::min()) note_awake();
+  const bool has_waited = awake_wait_.finish(now);
+  if (has_waited) awake_timer_.cancel();
+  const Instant end = replaced_ == 0 && has_waited ? renewed : Instant::min();
   for (size_t i = 0; i < lanes_.size(); ++i) p_.partitions.lane(i).host()->lease.set_end(end);
+}
+
+void CutOffWatch::note_awake() {
+  awake_wait_.note_awake(p_.lane.clock().now());
+  awake_timer_ = p_.lane.after(AwakeWait::kTick, lifetime_.guard([this] { note_awake(); }));
 }
 
 void CutOffWatch::review_without_controller() {

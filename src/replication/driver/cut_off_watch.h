@@ -11,6 +11,7 @@
 #include "io/lifetime.h"
 #include "ports/images.h"
 #include "protocol/messages/broker_heartbeat.h"
+#include "replication/driver/awake_wait.h"
 #include "replication/driver/silent_leaders.h"
 #include "replication/partition/partitions.h"
 
@@ -47,6 +48,7 @@ class CutOffWatch {
     Rule next;
   };
   void renew_leases();
+  void note_awake();
   void send_rule(size_t index);
   void review_without_controller();
   void apply(const Rule& rule);
@@ -56,10 +58,11 @@ class CutOffWatch {
   std::vector<WatchedLane> lanes_;
   Instant distrusts_until_ = Instant::min();  // the controller may respond before its metadata arrives
   HeartbeatLease lease_{p_.heartbeat_interval, p_.session_timeout};
+  AwakeWait awake_wait_;
   size_t replaced_ = 0;
   bool has_rule_ = false;  // some lane may have a replica that is cut off
   std::atomic<bool> is_cut_off_{false};
-  io::Timer timer_;
+  io::Timer timer_, awake_timer_;
   io::Lifetime lifetime_;
 };
 
