@@ -218,7 +218,8 @@ void draw_defaults(Prng& prng, ClusterPlan& plan) {
   if (!plan.moldau_defaults) return;
   // The default min ISR of two replicas is 1, which lets a single disk hold records.
   const bool lowers_factors = plan.administration || plan.compaction;
-  if (!lowers_factors || (loses_nothing && plan.victim == 0 && !plan.damage && !plan.recovery))
+  if (!lowers_factors ||
+      (loses_nothing && plan.victim == 0 && !plan.damage && !plan.recovery && !plan.outages))
     plan.topic_configs.erase("min.insync.replicas");
   plan.topic_configs.erase("flush.messages");
 }
