@@ -74,7 +74,7 @@ def as_test(case):
 def context(request, run_folder, shared_kafka):
     """See harness/cases.py. pytest_pyfunc_call closes it, because a fixture does not see the test's error."""
     made = cases.Context(request.config.option, run_folder, re.sub(r"[^\w.-]+", "_", request.node.name), shared_kafka)
-    if request.path.parent.name == "wire":
+    if request.path.parent.name in ("wire", "healing", "copies"):  # the last two edit files that a journal could restore
         made.use_kafka_defaults()
     return made
 

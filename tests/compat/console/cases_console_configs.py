@@ -41,7 +41,7 @@ def console_offers_only_edits_that_can_succeed(context):
     assert "moldau config alter broker default" in warning
 
     api.patch(CLUSTER, {"configs": {name: None for name, config in configs(api, CLUSTER).items() if config["removable"]}})
-    assert [name for name, config in configs(api, CLUSTER).items() if config["source"] != "DEFAULT_CONFIG"] == ["min.insync.replicas"]
+    assert [name for name, config in configs(api, CLUSTER).items() if config["source"] != "DEFAULT_CONFIG"] == []
 
 
 @case(full=True)

@@ -16,7 +16,6 @@ UNCLEAN_ELECTIONS = "kafka_controller_controllerstats_uncleanleaderelections_tot
 
 @case()
 def two_of_three_synced_replicas_resume_after_a_power_loss(context):
-    context.use_kafka_defaults()
     cluster = start(context)
     plain, quorum, unsynced = (context.topic(name) for name in ("plain", "quorum", "unsynced"))
     create(cluster, plain, [1, 2, 3], configs={"min.insync.replicas": "2"})
@@ -64,7 +63,6 @@ def expect_unclean_election_after(change, cluster, topic):
 
 @case()
 def syncing_that_is_turned_on_after_a_power_loss_proves_nothing(context):
-    context.use_kafka_defaults()
     cluster, topic = synced_pair(context)
     alter_configs(cluster.brokers[1].port, topic, {"flush.messages": None})
     wait_until_listed(cluster, 0)
@@ -88,7 +86,6 @@ def a_synced_replica_is_unclean_in_a_restored_directory(context):
 @case()
 def a_power_loss_does_not_wait_for_a_broker_that_left_the_isr_long_ago(context: Context) -> None:
     """Brokers 1 and 2 return with logs that end below their checkpointed high watermarks. Broker 3 stays down."""
-    context.use_kafka_defaults()
     cluster = Cluster(context, ["moldau"] * 3, formatted=False, properties={"replica.high.watermark.checkpoint.interval.ms": "100"})
     cluster.controller.properties["unclean.recovery.timeout.ms"] = "1000"
     topic = context.topic()

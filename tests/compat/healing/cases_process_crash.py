@@ -159,7 +159,6 @@ def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
 @case()
 def an_unclean_election_is_previewed_without_the_admin_port(context):
     """Follows docs/runbooks/offline-partition.md. Broker 3 has the best log that is left, and it has lost half."""
-    context.use_kafka_defaults()
     cluster = Cluster(context, ["moldau"] * 3, overrides={"moldau.admin.listener": "none", "replica.high.watermark.checkpoint.interval.ms": "100"})
     first, second, third = cluster.start().brokers.values()
     topic = context.topic()

@@ -81,7 +81,6 @@ def deleted_indexes_are_rebuilt_at_the_start(context):
 
 @case()
 def batches_behind_an_invalid_unflushed_one_stay_readable(context):
-    context.use_kafka_defaults()
     node = context.new_broker().start()
     create_on(node, "orders", [1])
     for value in (b"first", b"second", b"third"):

@@ -17,7 +17,6 @@ def removed(*arguments, code=0):
 
 @case()
 def removed_batches_can_be_produced_again(context):
-    context.use_kafka_defaults()
     node = context.new_broker().start()
     create_on(node, "orders", [1])
     for value in (b"k=first", b"k=second", b"k=third", b"k=\xff"):
