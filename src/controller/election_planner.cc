@@ -61,7 +61,7 @@ class Elections {
       for (const auto& topic : *request_.topic_partitions) named(topic.topic, topic.partitions);
     else
       all();
-    if (plan_.records.size() > kMaxRecordsPerPlan) return too_many_records();
+    if (changes_.changed() > kMaxRecordsPerPlan) return too_many_records();
     return std::move(plan_);
   }
 
@@ -80,7 +80,7 @@ class Elections {
       const TopicImage& topic = *view_.image.topic(id);
       begin(plan_.arena.keep(name));
       topic.partitions.for_each([&](PartitionId index, const PartitionRegistration&) {
-        if (plan_.records.size() > kMaxRecordsPerPlan) return;
+        if (changes_.changed() > kMaxRecordsPerPlan) return;
         const Status elected = elect_one(view_, changes_, kind_, topic, index, now_);
         if (elected || elected.error().code != ErrorCode::kElectionNotNeeded) answer(index.value, elected);
       });

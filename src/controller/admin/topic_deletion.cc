@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/configs/replica_goals.h"
+#include "controller/partition/lost_end_records.h"
 #include "controller/tiering/tiered_configs.h"
 #include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
@@ -42,6 +43,7 @@ class Deletion {
       }
       plan_.records.add(protocol::RemoveTopicRecord{.topic_id = id}, 0);
       end_replica_goal(plan_.records, view_.image, id);
+      remove_lost_ends(view_.image, *view_.image.topic(id), plan_.records);
       answer(name, id);
     }
     return std::move(plan_);

@@ -10,6 +10,7 @@
 #include "config/keys.h"
 #include "config/resolution.h"
 #include "metadata/defaults.h"
+#include "metadata/lost_ends.h"
 #include "metadata/security/acl_filter.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata_record.h"
@@ -197,7 +198,8 @@ void ChangeSummary::on_broker(BrokerId id, const BrokerRegistration* before,
 
 void ChangeSummary::on_config(const ConfigResource& resource) {
   if (resource.type == ConfigType::kBroker && resource.name == kHealingJournalResource) return;
-  if (const ConfigResourceView which = resource; which == kDefaultsResource || which == kReplicaGoalsResource)
+  if (const ConfigResourceView which = resource;
+      which == kDefaultsResource || which == kReplicaGoalsResource || which == kLostEndsResource)
     return;
   const auto record = decode_as<protocol::ConfigRecord>(record_);
   if (!record) return;  // the topic was deleted

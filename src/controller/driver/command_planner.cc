@@ -57,6 +57,9 @@ auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbea
   const BrokerId id(request.broker_id);
   BrokerSessions& sessions = term.sessions();
   if (is_shutdown_unwritten(term.view(), id)) sessions.end_shutdown(id);
+  // Before the plan, because the heartbeat that unfences a broker also elects its only replicas.
+  if (check_broker_epoch(term.view().image, id, BrokerEpoch(request.broker_epoch)))
+    term.log_ends().add(term.view().image, request, term.now());
   auto plan = plan_heartbeat(term.view(), request);
   if (!plan) return plan;
   sessions.touch(id, BrokerEpoch(request.broker_epoch), term.now());

@@ -193,7 +193,6 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, std::str
 }
 
 void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat) {
-  log_ends().add(replay_.image(), heartbeat, now());
   work_.elect_soon();
   const BrokerId id(heartbeat.broker_id);
   const Instant at = now();

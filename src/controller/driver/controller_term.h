@@ -49,7 +49,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   const PreferredReplicas& preferred_replicas() const { return derived_.preferred(); }
   const RunningOperations& operations() const { return derived_.operations(); }
   LogEndReports& log_ends() { return derived_.log_ends(); }
-  // Keeps the heartbeat's reports, and tries their elections after it.
+  // Keeps the heartbeat's other reports, and tries the elections of its log ends after it.
   void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
   // Keeps the broker's clock, and tells it those of the other nodes.
   void compare_clocks(const protocol::BrokerHeartbeatRequest& heartbeat,

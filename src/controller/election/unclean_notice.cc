@@ -2,17 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "controller/partition/lost_end_records.h"
 #include "controller/partition/partition_changes.h"
 #include "controller/state/log_end_reports.h"
 
 namespace moldau {
-
-bool is_unclean_election(const PartitionRegistration& before, const PartitionRegistration& after) {
-  if (!after.has_leader() || after.leader == before.leader) return false;
-  if (before.awaits_log_ends()) return after.slack == 0;
-  // The record that completes a reassignment may add a replica to the ISR and elect it. That replica is not recovering.
-  return !before.is_clean_member(after.leader) && after.recovery_state == LeaderRecoveryState::kRecovering;
-}
 
 std::string describe_unclean_election(const ControllerView& view, const TopicImage& topic,
                                       PartitionId partition, const PartitionRegistration& before,

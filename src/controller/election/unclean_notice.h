@@ -6,9 +6,6 @@
 
 namespace moldau {
 
-// Whether the change from `before` to `after` elects a leader that may lack committed records.
-bool is_unclean_election(const PartitionRegistration& before, const PartitionRegistration& after);
-
 // Empty unless the change from `before` to `after` is an unclean election. `view` still has the members' reports.
 std::string describe_unclean_election(const ControllerView& view, const TopicImage& topic,
                                       PartitionId partition, const PartitionRegistration& before,

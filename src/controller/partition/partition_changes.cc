@@ -5,6 +5,7 @@
 #include "base/planted_bug.h"
 #include "controller/configs/topic_configs.h"
 #include "controller/damage/damage_reports.h"
+#include "controller/partition/lost_end_records.h"
 #include "controller/partition/partition_states.h"
 #include "controller/partition/replica_states.h"
 #include "controller/partition/slack_change.h"
@@ -192,6 +193,7 @@ PartitionChanges::Outcome PartitionChanges::apply(const TopicImage& topic, const
     return Outcome::kRefused;
   }
   records_.add(*record, version.partition_record);
+  if (is_unclean_election(now, after)) add_lost_end(view_, topic, target.which.partition, after, records_);
   changed_.insert_or_assign(target.which, std::move(after));
   return Outcome::kChanged;
 }

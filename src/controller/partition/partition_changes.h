@@ -31,6 +31,7 @@ class PartitionChanges {
 
   // The plan's records so far.
   size_t planned() const { return records_.size(); }
+  size_t changed() const { return changed_.size(); }  // partitions
 
   enum class Outcome { kChanged, kNothing, kRefused };
   Outcome apply(const TopicImage& topic, const PartitionTarget& target);

@@ -48,7 +48,8 @@ void LogEndReports::add(const ClusterImage& image, const protocol::BrokerHeartbe
     const Report* repeated = find(image, which, broker);
     const Instant since = repeated ? repeated->since : now;
     std::erase_if(round.reports, [&](const Report& old) { return old.broker == broker; });
-    round.reports.push_back({broker, BrokerEpoch(heartbeat.broker_epoch), since, log_of(report)});
+    round.reports.push_back(
+        {broker, BrokerEpoch(heartbeat.broker_epoch), since, log_of(report), heartbeat.clock_ms});
     if (p->may_truncate.contains(broker)) round.reports.back().log.committed = Offset(0);
     due_.insert(which);
   }

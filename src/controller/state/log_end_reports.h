@@ -21,6 +21,7 @@ class LogEndReports {
     BrokerEpoch broker_epoch;
     Instant since;  // when this incarnation first reported
     ReportedLog log;
+    WallMs clock_ms = -1;  // the broker's, at its last report
   };
 
   // From a heartbeat of the registered incarnation. Ignores reports of other leader epochs, and those of a broker that

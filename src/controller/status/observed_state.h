@@ -1,7 +1,7 @@
 // ObservedState: the derived state of the controller, and what it remembers for whoever watches it: the last transitions, the
 // operations that run, and the vacancies. Pure. Owner: the controller's lane.
 #pragma once
-#include "controller/election/unclean_notice.h"
+#include "controller/partition/lost_end_records.h"
 #include "controller/state/derived_state.h"
 #include "controller/status/election_counts.h"
 #include "controller/status/running_operations.h"

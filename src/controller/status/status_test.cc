@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json/json.h"
+#include "controller/partition/lost_end_records.h"
 #include "controller/reassignment_planner.h"
 #include "controller/status/controller_status.h"
 #include "controller/testdata/large_cluster.h"

@@ -215,7 +215,9 @@ std::optional<LogEndReporter::Report> ReplicaRoles::report_log_end(Partition& pa
   const Log& log = partition.log();
   const LogStatus status = log.damage().status();
   if (status != LogStatus::kReplacement) {
-    if (role.term.replicas.size() == 1) return std::nullopt;
+    // An only replica is elected without a report. It tells where groups must continue if it may have lost records.
+    if (role.term.replicas.size() == 1 && (status == LogStatus::kComplete || owes_sync(partition)))
+      return std::nullopt;
     if (owes_sync(partition)) return report_after_flush(partition.identity().id, partition), std::nullopt;
   }
   const Offset committed = std::max(partition.high_watermark(), log.damage().lost_high_watermark());

@@ -71,8 +71,10 @@ void OffsetCommitter::send_commit(Request request, int16_t version, bool transac
     const std::string_view name = group_.topic_name(partition.topic);
     if (request.topics.empty() || request.topics.back().name != name)
       request.topics.push_back({name, group_.topics.at(static_cast<size_t>(partition.topic)).id, {}});
-    request.topics.back().partitions.push_back(
-        {.partition_index = partition.index, .committed_offset = number_});
+    // The number is no position in the log. With this epoch, no unclean election moves it.
+    request.topics.back().partitions.push_back({.partition_index = partition.index,
+                                                .committed_offset = number_,
+                                                .committed_leader_epoch = INT32_MAX});
   }
   // Only the last version has topic ids, and a classic member may be assigned a topic before it knows the id.
   if (std::ranges::any_of(request.topics, [](const auto& topic) { return topic.topic_id.is_zero(); }))

@@ -136,7 +136,9 @@ void TransactionalProducer::commit_offset() {
   request.producer_epoch = producer_.epoch.value;
   auto& topic = request.topics.emplace_back();
   topic.name = kTransactionTopic;
-  topic.partitions.push_back({.partition_index = options_.index, .committed_offset = number_});
+  // The number is no position in the log. With this epoch, no unclean election moves it.
+  topic.partitions.push_back(
+      {.partition_index = options_.index, .committed_offset = number_, .committed_leader_epoch = INT32_MAX});
   client_.send({Destination::Kind::kGroup, std::string(kTransactionGroup)}, request,
                options_.bumps_epoch ? int16_t{5} : int16_t{4},
                [this](const protocol::TxnOffsetCommitResponse* response) {

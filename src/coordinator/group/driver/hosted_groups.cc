@@ -7,7 +7,9 @@
 
 #include "base/assert.h"
 #include "base/java_text.h"
+#include "coordinator/group/offsets/offset_rewind.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "metadata/lost_ends.h"
 
 namespace moldau {
 namespace {
@@ -96,6 +98,7 @@ void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& chang
   // Topics may have been deleted while the partition had no coordinator. The image has seen every topic in the log, because an
   // earlier coordinator stopped before the change of leadership that this image has.
   remove_unknown_topics(operation, *change.image);
+  rewind_offsets(operation, *change.image);
 }
 
 // Offsets are served by name, so a new topic with that name ends the pause for them.
@@ -115,6 +118,8 @@ void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change
   if (pauses_cleanup(*change.delta->before) &&
       (!paused || std::ranges::any_of(change.delta->topics, is_creation)))
     remove_unknown_topics(operation, *change.image);
+  if (change.delta->configs.contains({kLostEndsResource.type, std::string(kLostEndsResource.name)}))
+    rewind_offsets(operation, *change.image);
   // A restore brings a topic back with its id.
   std::erase_if(deleted_topics_, [&](const Uuid& id) { return change.image->topic(id) != nullptr; });
   if (!note_deleted_topics(*change.delta)) return;
@@ -135,12 +140,28 @@ bool HostedGroups::note_deleted_topics(const ClusterDelta& delta) {
   return true;
 }
 
-// The tombstones may be refused, for example below min.insync.replicas. The offsets must not be served even then, so they are
-// removed from memory. The next load finds them again and writes the tombstones.
 void HostedGroups::remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted) {
-  if (perform(operation, shard_.offset_manager().forget_topics(is_deleted))) return;
-  for (const CoordinatorRecord& tombstone : shard_.offset_manager().forget_topics(is_deleted).records) {
-    const Status replayed = shard_.replay(as_bytes(tombstone.key), std::nullopt, Offset(-1));
+  correct_offsets(operation, [&] { return shard_.offset_manager().forget_topics(is_deleted); });
+}
+
+void HostedGroups::rewind_offsets(ShardOperation& operation, const ClusterImage& image) {
+  const auto plan = [&] { return rewind_to_lost_ends(shard_.offsets(), image); };
+  const size_t count = plan().records.size();
+  if (count == 0) return;
+  logger_.warn("coordinator",
+               fmt::format("moving {} of the committed offsets in {} back to the ends of their "
+                           "partitions, which have lost records",
+                           count, identity_.name));
+  correct_offsets(operation, plan);
+}
+
+// The records may be refused, for example below min.insync.replicas. The wrong offsets must not be served even then, so they are
+// corrected in memory. The next load finds them again and writes the records.
+void HostedGroups::correct_offsets(ShardOperation& operation, const std::function<Effects()>& plan) {
+  if (perform(operation, plan())) return;
+  for (const CoordinatorRecord& record : plan().records) {
+    const auto value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
+    const Status replayed = shard_.replay(as_bytes(record.key), value, Offset(-1));
     ASSERT(replayed, "a shard can replay the records that it planned");
   }
 }

@@ -77,6 +77,8 @@ class HostedGroups final : public Shard {
   void remove_unknown_topics(ShardOperation& operation, const ClusterImage& image);
   bool note_deleted_topics(const ClusterDelta& delta);
   void remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted);
+  void rewind_offsets(ShardOperation& operation, const ClusterImage& image);
+  void correct_offsets(ShardOperation& operation, const std::function<Effects()>& plan);
 
   const ShardIdentity identity_;
   io::Logger& logger_;
