@@ -6,6 +6,7 @@
 
 #include "config/tier/skipped_offsets.h"
 #include "config/value.h"
+#include "metadata/backup/lost_tiering.h"
 #include "metadata/safety_version.h"
 #include "metadata/topic_traits.h"
 
@@ -109,6 +110,32 @@ Status check_skipped_offsets(std::string_view topic, const TopicConfigs& configs
   return ready;
 }
 
+// A follower may have evicted records that the leader has on its disk. In a compacted topic it cannot read them from the store,
+// and would delete them everywhere once it leads.
+Status check_compaction_after_tiering(std::string_view name, const TieredSettings& settings,
+                                      const ClusterImage& image, const ControllerOptions& options) {
+  const TopicImage* topic = image.topic(name);
+  if (!topic || !may_have_been_tiered(image, name) || !settings.flag("remote.log.delete.on.disable") ||
+      !settings.text("cleanup.policy").contains("compact"))
+    return {};
+  const config::BrokerValues defaults = broker_values(image, options);
+  const auto before =
+      config::resource_value(*config::find(config::topic_keys(), "cleanup.policy"),
+                             image.config(ConfigType::kTopic, name, "cleanup.policy"), defaults);
+  bool has_followers = false;
+  topic->partitions.for_each([&](PartitionId /*index*/, const PartitionRegistration& partition) {
+    has_followers = has_followers || partition.replicas.size() > 1;
+  });
+  if (!has_followers || before.value_or("").contains("compact")) return {};
+  return invalid_config(
+      fmt::format("Followers may still need the remote segments of {0}, which a compacted topic cannot have. "
+                  "Wait until retention "
+                  "has deleted the records that were uploaded. Then delete the key "
+                  "remote.log.delete.on.disable, which ends this "
+                  "protection.",
+                  name));
+}
+
 }  // namespace
 
 Status validate_tiered_configs(std::string_view topic, const TopicConfigs& configs, const ClusterImage& image,
@@ -119,7 +146,8 @@ Status validate_tiered_configs(std::string_view topic, const TopicConfigs& confi
   const std::string* before = image.config(ConfigType::kTopic, topic, kEnable);
   const bool was_tiered = before && config::parse_boolean(*before) == true;
   if (!settings.flag(kEnable)) {
-    if (!was_tiered || settings.flag("remote.log.delete.on.disable")) return {};
+    if (!was_tiered || settings.flag("remote.log.delete.on.disable"))
+      return check_compaction_after_tiering(topic, settings, image, options);
     return invalid_config(
         "Turning remote.storage.enable off deletes the remote segments, so it needs "
         "remote.log.delete.on.disable=true. To keep them and stop uploading, set "

@@ -53,8 +53,10 @@ std::optional<DeletionCause> cause_on_disk(const LogOptions& options, const Uplo
 Tiering decide_tiering(const LogOptions& options, const TieringFacts& facts) {
   using enum Tiering;
   if (facts.enabled) return facts.copy_disabled ? kReadOnly : kUploading;
-  if (!facts.possible) return kNone;
-  if (options.cleanup_paused || (facts.recovered && !options.remote_delete_on_disable)) return kReadOnly;
+  const bool may_be_enabled =
+      options.cleanup_paused || (facts.recovered && !options.remote_delete_on_disable);
+  if (facts.possible && may_be_enabled) return kReadOnly;
+  // Also without a store: the replica must not raise its log start above records that other replicas have.
   if (!facts.turned_off) return kNone;
   return options.cleanup_compact ? kGivenUp : kTurnedOff;
 }

@@ -47,16 +47,15 @@ TEST(DeletionRule, EveryCombinationOfHoldsOnTheRemotePartAndOnCompaction) {
                        .cleanup_paused = paused};
     options.tiering = decide_tiering(options, topic);
     const bool keeps_all = topic.enabled || (topic.possible && (paused || (topic.recovered && !consents)));
-    const bool had_uploads = topic.possible && topic.turned_off;
     EXPECT_EQ(options.uploads(), topic.enabled && !topic.copy_disabled) << bits;
     EXPECT_EQ(options.tiered(), keeps_all) << bits;
-    EXPECT_EQ(options.may_be_remote(), keeps_all || (had_uploads && !compacts)) << bits;
+    EXPECT_EQ(options.may_be_remote(), keeps_all || (topic.turned_off && !compacts)) << bits;
     const ExpiryLimits limits = expiry_limits(options);
     EXPECT_EQ(limits.ms >= 0 || limits.bytes >= 0, deletes && !paused) << bits;
     EXPECT_EQ(limits.deletes_on_disable, consents && !paused) << bits;
     EXPECT_EQ(judge_compaction(options, log) == DeletionHold::kNone,
               compacts && !paused && !log.damaged && log.clock_compared &&
-                  !log.has_remote_segments.value_or(keeps_all || had_uploads))
+                  !log.has_remote_segments.value_or(keeps_all || topic.turned_off))
         << bits;
   }
 }

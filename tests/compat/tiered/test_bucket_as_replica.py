@@ -61,9 +61,12 @@ def test_a_failover_after_the_end_of_tiering_keeps_the_log_start(context):
     wait_until_remote(two, "t", 20)
     alter_configs(two.port, "2", {"moldau.disk.reserve.bytes": None}, BROKER)
     alter_configs(one.port, "t", {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"})
-    two.stop()
-    two.start()
-    cluster.in_sync("t", 2)
+    assert "Followers may still need" in moldau(one, "config", "alter", "topic", "t", "--set", "cleanup.policy=compact", check=False).stderr
+    with_store = two.properties
+    for two.properties in with_store | {"remote.log.storage.system.enable": "false"}, with_store:
+        two.stop()
+        two.start()
+        cluster.in_sync("t", 2)
     move_leaders(cluster, "t", 2)
     check_records(two, "t", 0, 35)
     alter_configs(two.port, "t", {"retention.bytes": "1"})
