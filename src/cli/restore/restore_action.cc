@@ -4,9 +4,12 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 
 #include "cli/restore/restore_run.h"
 #include "cli/restore/store_bucket.h"
+#include "client/admin/configs.h"
+#include "config/value.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::cli {
@@ -43,6 +46,21 @@ Result<int32_t> partitions_to_restore(const tiered::RestorePlan& plan, int32_t g
               fmt::format("give the topic's partition count with --partitions; it is at least {}", least));
 }
 
+// Returns -1 unless the old cluster had more replicas than a new topic gets, so that the topic can grow like any other.
+Result<int16_t> factor_to_restore(Cluster& cluster, int16_t former) {
+  TRY_ASSIGN(const auto metadata, cluster.metadata({}));
+  if (metadata->brokers.empty()) return former;
+  const std::array broker{
+      client::ConfigResource{client::ConfigKind::kBroker, std::to_string(metadata->brokers.front().node_id)}};
+  TRY_ASSIGN(const auto described,
+             client::describe_configs(cluster, broker,
+                                      {std::vector<std::string_view>{"default.replication.factor"}}));
+  const auto& entries = described.front().entries;  // none without the right to describe them
+  const auto by_default =
+      entries.empty() ? std::nullopt : config::parse_integer(entries.front().value.value_or(""));
+  return former <= by_default ? int16_t{-1} : former;
+}
+
 Result<RestoreTarget> read_restore_target(Session& session, const RestoreArguments& arguments,
                                           TierFileReader read_file) {
   TRY(validate_topic_name(arguments.topic));
@@ -71,8 +89,10 @@ Result<RestoreTarget> read_restore_target(Session& session, const RestoreArgumen
                     "copy of the bucket is incomplete",
                     absent, target.partitions));
   const tiered::LeaderNote note = target.plan.note.value_or(tiered::LeaderNote{.replication_factor = -1});
-  target.replication_factor = static_cast<int16_t>(
-      arguments.replication_factor > 0 ? arguments.replication_factor : note.replication_factor);
+  target.replication_factor = static_cast<int16_t>(arguments.replication_factor);
+  if (arguments.replication_factor == 0) {
+    TRY_ASSIGN(target.replication_factor, factor_to_restore(session.cluster, note.replication_factor));
+  }
   target.configs = tiered::restored_configs(note.configs, given);
   return target;
 }
@@ -177,8 +197,9 @@ void add_restore_action(CommandLine& line, TierFileReader read_file) {
   app.add_option("-p,--partitions", arguments->partitions,
                  "the number of partitions; needed if only Apache Kafka has uploaded")
       ->check(CLI::Range(1, INT32_MAX).description(""));
-  app.add_option("-r,--replication-factor", arguments->replication_factor,
-                 "the number of replicas; default: as in the old cluster")
+  app.add_option(
+         "-r,--replication-factor", arguments->replication_factor,
+         "the number of replicas; default: as for a new topic, or as in the old cluster if that is more")
       ->check(CLI::Range(1, INT16_MAX).description(""));
   app.add_option("--set", arguments->settings, "a topic configuration, as key=value; may be repeated")
       ->allow_extra_args(false);

@@ -127,6 +127,21 @@ def restore_continues_after_a_refusal_and_aborts_open_transactions(context):
     assert rdkafka.read_to_end(node, "t", 0, "read_committed") == ({offset: value(offset) for offset in (0, 1, 2, 3, 4, 11)}, 12)
 
 
+@case()
+def a_restored_topic_grows_with_the_cluster(context):
+    cluster = tiered_cluster(context, 2, {"rlmm.config.remote.log.metadata.topic.replication.factor": "1"}, controller="moldau").start()
+    first = cluster.brokers[1]
+    create_on(first, "t", [1], configs=TIERED)
+    write(first, "t", 0, 25)
+    wait_until_remote(first, "t", 20)
+    wait_until(lambda: noted_starts(context), PATIENCE_S, "the leader's note")
+    lose_all_disks(cluster)
+    cluster.start([1])
+    restore(first, "t", "--yes")
+    cluster.brokers[2].start()
+    cluster.in_sync("t", 2)
+
+
 @case(full=True, within=240)
 def restored_replicas_survive_a_failover_and_fill_a_placeholder(context):
     cluster = tiered_cluster(context, 3, controller="moldau", overrides={"enable.under.replicated.topic.creation": "true"}).start()
