@@ -219,6 +219,27 @@ std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts) {
   return finished ? "" : finished.error().message;
 }
 
+Status finish_share_groups(Session& session, Cluster& source, const ClusterFacts& facts) {
+  using Request = protocol::DescribeShareGroupOffsetsRequest;
+  const auto take = [&](const std::string& group, const auto& reply) -> Status {
+    if (!reply) return std::unexpected(reply.error());
+    TRY_ASSIGN(const client::GroupOffsets offsets, client::read_share_offsets(reply->message));
+    std::map<TopicPartitionName, int64_t> ends;
+    for (const auto& [name, start] : offsets.committed)
+      if (facts.ranges.contains(name)) ends[name] = facts.ranges.at(name).end;
+    if (ends.empty()) return {};
+    Status moved = client::alter_share_offsets(session.cluster, group, ends);
+    if (moved || moved.error().code != ErrorCode::kNonEmptyGroup) return moved;
+    return fail(
+        ErrorCode::kNonEmptyGroup,
+        fmt::format("share group {} has members here, which get the jobs that are done in the source. "
+                    "Stop them, or exclude the group with `moldau mirror start --exclude-groups`",
+                    group));
+  };
+  return ask_about_groups<Request>(source, {facts.share_groups.begin(), facts.share_groups.end()},
+                                   Request::kVersions, client::share_offsets_request, take);
+}
+
 std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local) {
   std::vector<std::string> names;
   for (const auto& [group, offsets] : local.groups) {

@@ -16,6 +16,8 @@ Result<std::string> find_consuming_group(Cluster& cluster, const MirrorStatus& s
                                          const ClusterFacts& facts);
 // Describes the first share group that has unfinished records in the topics; empty if there is none.
 std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts);
+// Starts the share groups, which have no backlog in the source, at the ends of the copies.
+Status finish_share_groups(Session& session, Cluster& source, const ClusterFacts& facts);
 // Those with offsets that the source lacks: trials, or copies that the source has deleted since.
 std::vector<std::string> groups_only_here(const ClusterFacts& source, const ClusterFacts& local);
 // `group` has offsets in the source. If it runs here, it may be ahead.

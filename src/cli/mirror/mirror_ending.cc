@@ -99,6 +99,7 @@ class Promotion {
     for (const std::string& group : only_here_)
       session_.warn(fmt::format(
           "group {} has offsets here that the source does not have; it will continue from them", group));
+    TRY(finish_share_groups(session_, source_, seen_));
     TRY_ASSIGN(MirrorStatus stopped, stop_and_wait(session_, options_));
     // The source may have deleted the topics that moved earlier. A repeated command checks them all.
     for (const auto& [name, topic] : ready.topics)

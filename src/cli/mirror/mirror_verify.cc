@@ -105,6 +105,8 @@ Status verify_against(Session& session, Cluster& source, MirrorStatus status, bo
   source.wire().pause(std::chrono::milliseconds(300));  // a running copy passes these ends meanwhile
   TRY_ASSIGN(ClusterFacts ours, read_cluster_facts(session.cluster, status));
   std::vector<MirrorDifference> differences = compare_facts(status, whole, theirs, ours);
+  if (const Status sees = check_sees_all_groups(source, status); !sees)
+    differences.push_back({"groups", sees.error().message});
   std::vector<VerifiedPartition> partitions = partitions_in_both(status, theirs, ours);
   read_later_offsets(source, partitions, kEarliest, &VerifiedPartition::their_later_start);
   read_later_offsets(source, partitions, kLatest, &VerifiedPartition::their_later_end);

@@ -290,10 +290,10 @@ def test_a_secured_source_with_read_rights_and_a_rotated_password(context):
     write(source.start(), "t", b"b")
     mirror.partition("t", "uthentication", state="MIRRORING")
     mirror.point_at(source, rotated)
-    mirror.until_equal()
+    mirror.partition("t", high_watermark=2)
     assert not any(b"canary" in path.read_bytes() for path in mirror.target.folder.rglob("*log"))
 
-    assert "hides groups" in mirror.run("promote", code=1)
+    assert "hides groups" in mirror.run("promote", code=1) and "hides groups" in str(mirror.run("verify", code=1))
 
     moldau_json(source, "acl add --allow-principal User:reader --cluster --operation Describe")
     moldau_json(mirror.target, "acl add --allow-principal User:revoked --topic t --operation Read")
@@ -472,6 +472,7 @@ def test_promote_waits_for_the_backlog_and_the_members_of_share_groups(context):
     assert "group live to leave" in mirror.run("promote", "--max-wait", "3", code=1)
     share_groups.heartbeat(source, "live", -1)
     mirror.run("promote")
+    assert share_groups.offsets(mirror.target, "live") == {("t", 0): (1, 0)}
 
 
 def test_recopy_keeps_the_copy_of_an_offline_partition(context):
