@@ -24,15 +24,6 @@ void widen_wildcards(std::vector<server::Listener>& listeners) {
   }
 }
 
-// Absolute, without symbolic links and without a slash at the end. The directory need not exist.
-fs::path resolved_directory(const std::string& directory) {
-  std::error_code error;
-  const fs::path absolute = fs::absolute(directory, error);
-  fs::path path = fs::weakly_canonical(absolute, error);
-  if (error) path = absolute.lexically_normal();
-  return path.has_filename() ? path : path.parent_path();
-}
-
 // At the next start, a directory named like a partition would be moved aside with all that is in it.
 Status check_nesting(const std::string& outer, const std::string& inner) {
   const fs::path relative = resolved_directory(inner).lexically_relative(resolved_directory(outer));
@@ -60,6 +51,14 @@ Status unify_directories(server::NodeOptions& options) {
 }
 
 }  // namespace
+
+fs::path resolved_directory(const std::string& directory) {
+  std::error_code error;
+  const fs::path absolute = fs::absolute(directory, error);
+  fs::path path = fs::weakly_canonical(absolute, error);
+  if (error) path = absolute.lexically_normal();
+  return path.has_filename() ? path : path.parent_path();
+}
 
 void fill_advertised_hosts(server::NodeOptions& options) {
   std::string name;

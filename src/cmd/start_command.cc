@@ -12,7 +12,7 @@
 #include <cstring>
 
 #include "base/planted_bug.h"
-#include "cmd/missing_disk.h"
+#include "cmd/misplaced_data.h"
 #include "cmd/node_console.h"
 #include "cmd/read_node_options.h"
 #include "cmd/ready_banner.h"
@@ -93,8 +93,8 @@ int run_start(const StartCommand& command) {
   auto options = read_node_options(configuration);
   if (!options) return report_failure({.json = wants_json_log(configuration)}, options.error().message);
   const io::LogStyle style{options->text(server::kLogFormatKey) == "json", options->node_id.value};
-  if (const Status mounted = check_disk_is_mounted(*options); !mounted)
-    return report_failure(style, mounted.error().message);
+  if (const Status in_place = check_data_is_in_place(*options, command.file); !in_place)
+    return report_failure(style, in_place.error().message);
   options->version = kVersion;
   if (command.in_container) open_default_admin_port(*options);
   std::unique_ptr<server::Node> node;
@@ -137,7 +137,7 @@ int run_start(const StartCommand& command) {
   server::NodeEvents events;
   events.on_running = [&] {
     was_running = true;
-    note_mount_point(node->options());
+    note_place_of_data(node->options(), command.file);
     if (may_be_replaced) control_watch.start(*node->inside().partitions);
     runtime->output().write(as_output(style, io::Level::kInfo, ready_banner(*node, style.json)));
     if (command.in_container)

@@ -5,6 +5,7 @@ import time
 
 import pytest
 from compat.defaults.plain import DEFAULT_CONFIG, factors, made_plain, plain_cluster, plain_node, shown
+from compat.healing.power_loss import lose_power
 from harness import ROOT, bodies, rdkafka, released
 from harness.batches import batch
 from harness.bodies_admin import BROKER, GROUP
@@ -118,6 +119,25 @@ def test_a_power_cut_of_all_nodes_loses_no_record_and_no_position(context, nodes
     assert committed(cluster) == positions and sum(max(offset, 0) for offset in positions) == 50
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_group_moves_back_when_an_unsynced_log_loses_its_end(context, nodes):
+    cluster = plain_cluster(context, ["moldau"] * nodes).start()
+    moldau(cluster, "topic", "create", "orders", "-p", "3", "-c", f"flush.messages={NEVER}")
+    rdkafka.produce_all(cluster, "orders", [{"value": "kept"}] * 3)
+    segments = {path: path.stat().st_size for node in cluster.brokers.values() for path in node.data.glob("orders-0/*.log")}
+    rdkafka.produce_all(cluster, "orders", [{"value": "lost"}] * 2)
+    moldau(cluster, "consume", "orders", "--group", "billing", "--exit")
+    lose_power(*cluster.brokers.values())
+    for path, size in segments.items():
+        os.truncate(path, size)
+    cluster.start()
+    rdkafka.produce_all(cluster, "orders", [{"value": "new"}] * 4)
+    wait_until(lambda: committed(cluster)[0] == 3, 60, lambda: f"the end of the log: {committed(cluster)}")
+    assert moldau(cluster, "consume", "orders", "--group", "billing", "--exit").stdout == "new\n" * 4
+    cluster.stop()
+    assert committed(cluster.start())[0] == 7
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("old", ["kafka", "0.5"])
 def test_a_cluster_changes_over_with_its_last_old_node_under_load(context, old):
@@ -174,6 +194,14 @@ def test_a_file_without_log_dirs_keeps_its_data_out_of_the_temporary_directory(c
     del node.properties["log.dirs"]
     node.start()
     assert (node.folder / "data" / "meta.properties").exists()
+
+    node.stop()
+    (node.folder / "elsewhere").mkdir()
+    node.wrapper = ["env", "--chdir", "elsewhere"]
+    node.launch()
+    assert node.process.wait(30) == 1 and f"has data in {node.folder / 'data'}" in node.log_tail()
+    shutil.rmtree(node.folder / "data")
+    node.start()
 
 
 def test_a_sole_voter_begins_no_cluster_where_its_disk_is_missing(context):
