@@ -15,8 +15,7 @@ from .waiting import wait_until
 
 NODES = 3
 PATIENCE_S = 90
-PROPERTIES = {"broker.session.timeout.ms": "1500", "broker.heartbeat.interval.ms": "300", "replica.lag.time.max.ms": "3000",
-              "default.replication.factor": str(NODES), "min.insync.replicas": "2"}
+PROPERTIES = {"broker.session.timeout.ms": "1500", "broker.heartbeat.interval.ms": "300", "replica.lag.time.max.ms": "3000"}
 
 
 def why_not(disk=False):
@@ -163,7 +162,7 @@ def read_records_are_there(islands, topic, reader):
 def under_load(context, topic, disturb, partitions=3, new_load=Load, **wishes):
     """`disturb(islands, topic, load)` while clients produce and read; then the history is checked. Returns check_history's line."""
     islands = Islands(context, **wishes).start()
-    rdkafka.create(islands, topic, partitions, {"min.insync.replicas": "2"}, replicas=NODES)
+    rdkafka.create(islands, topic, partitions, replicas=NODES)
     islands.in_sync(topic)
     # It looks for another leader within seconds: one that is cut off takes its records, and answers in vain.
     load = new_load(islands, topic, partitions, enable_idempotence=True, message_timeout_ms=120000, request_timeout_ms=3000,

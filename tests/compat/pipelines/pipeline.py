@@ -15,8 +15,8 @@ from kafka import kafka
 from user_cache import install_once
 
 MARKS = [pytest.mark.full, pytest.mark.pipeline, pytest.mark.timeout(1200)]  # the first run also installs
-PROPERTIES = {"default.replication.factor": "3", "min.insync.replicas": "2", "offsets.topic.num.partitions": "6",
-              "transaction.state.log.num.partitions": "6", "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
+PROPERTIES = {"offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6",
+              "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
 PATIENCE_S = 180
 
 

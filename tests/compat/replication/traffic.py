@@ -13,8 +13,6 @@ from harness.rdkafka import watermarks
 from harness.waiting import wait_until
 from kafka import kafka
 
-QUORUM_LOAD = ROOT / "tests/compat/java/QuorumLoad.java"
-
 # `kind` is acknowledged, read or refused. `offset` is None if the client was told none, or the error of a refusal.
 Event = collections.namedtuple("Event", "kind topic offset value")
 
@@ -61,12 +59,12 @@ class Librdkafka:
 
 class Java:
     """One JVM with two producers and a consumer. The second producer asks for three copies in its client id."""
-    producers = ("java", "java3")
+    producers, program = ("java", "java3"), ROOT / "tests/compat/java/QuorumLoad.java"
 
     def __init__(self, context, cluster, topics):
         self._file, self._events, self._position = context.folder / "java-events", [], 0
         self._file.touch()
-        self._process = Process(kafka.java(str(QUORUM_LOAD), [cluster.bootstrap, self._file, *topics]), context.folder / "java.log")
+        self._process = Process(kafka.java(str(self.program), [cluster.bootstrap, self._file, *topics]), context.folder / "java.log")
 
     def events(self):
         assert self._process.exit_code in (None, 0), self._process.output()[-3000:]
