@@ -241,6 +241,8 @@ void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId 
       ++only_replica_elections[after.leader];
     else if (!line.empty())
       term_.runtime_.logger().limited(io::Level::kWarn, kComponent, line);
+    if (after.isr.size() > before->isr.size() && after.replicas.contains(BrokerId(-1)))
+      term_.work_.review_placeholders();
   }
   changes.on_partition(topic, partition, before, after);
   ObservedState::on_partition(topic, partition, before, after);

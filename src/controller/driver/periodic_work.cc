@@ -168,15 +168,20 @@ void PeriodicWork::elect_uncleanly() {
   unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
 }
 
+void PeriodicWork::review_placeholders() {
+  if (running_ && !std::exchange(sweeping_, true)) go_on(&PeriodicWork::fill_all);
+}
+
+void PeriodicWork::fill_all() {
+  sweeping_ = false;
+  if (term_.view().index.with_placeholders().empty()) return;
+  const OwnPlan pass = plan_filling_sweep(term_.view());
+  if (term_.apply_own(pass, {Operation::kPlaceholderFilling}, "check for placeholder replicas") && pass.more)
+    review_placeholders();
+}
+
 void PeriodicWork::sweep() {
-  bool again = false;
-  if (!term_.view().index.with_placeholders().empty()) {
-    const OwnPlan pass = plan_filling_sweep(term_.view());
-    again =
-        term_.apply_own(pass, {Operation::kPlaceholderFilling}, "periodic check for placeholder replicas") &&
-        pass.more;
-  }
-  if (again) return go_on(&PeriodicWork::sweep);
+  fill_all();
   if (std::exchange(completion_failed_, false)) review_reassignments();
   tell_of_lost_leaders();
   review_defaults();

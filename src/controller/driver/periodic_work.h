@@ -32,6 +32,7 @@ class PeriodicWork {
   // Moves leaderships away from damaged replicas, in tasks of their own.
   void review_damaged_leaders();
   void review_defaults();              // a registration, a feature or a configuration has changed
+  void review_placeholders();          // a replica has caught up, so the next one may follow
   void review_unfit(BrokerId broker);  // it is degraded or demoted, or has a full disk
 
  private:
@@ -47,6 +48,7 @@ class PeriodicWork {
   void remove_expired_tokens();
   void tell_of_lost_leaders();
   void fill_next();
+  void fill_all();
   // The next pass: behind what waits by now, heartbeats above all. A timer that is due at once would come before them.
   void go_on(void (PeriodicWork::*pass)());
 
@@ -59,6 +61,7 @@ class PeriodicWork {
   std::string logged_conflicts_, logged_defaults_;
   bool changing_defaults_ = false;               // change_defaults() is on its way
   bool filling_ = false;                         // fill_next() is on its way
+  bool sweeping_ = false;                        // fill_all() is on its way
   bool electing_ = false;                        // elect_from_log_ends() is on its way
   bool moving_damaged_ = false;                  // move_damaged_leaders() is on its way
   std::set<BrokerId> unfit_;                     // not empty: move_from_unfit() is on its way
