@@ -6,6 +6,8 @@ import pathlib
 import subprocess
 import tempfile
 
+from .waiting import wait_until
+
 ROOMY = "2g"  # what nobody writes takes no memory
 
 
@@ -36,9 +38,11 @@ class Disk:
 
     def fill(self, slack):
         """Nearly: `slack` bytes more can be written."""
-        at = os.statvfs(self.folder)
-        used = (at.f_blocks - at.f_bfree) * at.f_frsize
-        _run("mount", "-o", f"remount,size={used + slack}", self.folder)
+        def shrunk():  # fails if the node has written more than `slack` meanwhile
+            at = os.statvfs(self.folder)
+            used = (at.f_blocks - at.f_bfree) * at.f_frsize
+            return subprocess.run(["mount", "-o", f"remount,size={used + slack}", self.folder], capture_output=True).returncode == 0
+        wait_until(shrunk, 30, f"a smaller {self.folder}")
 
     def fill_completely(self, instead_of=None):
         """As another process would. `instead_of`: a file whose space is taken too."""

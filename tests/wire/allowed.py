@@ -18,6 +18,7 @@ ALLOWED = {
     "Fetch": [
         (r"max_bytes = -\d+: ", "Kafka fails at a negative limit; ours gives the first batch, as for 0"),
         (r"isolation_level = -?\d+: \S*error_code is 42, Kafka's -1", UNSAID),
+        (r"replica_id = \d+: .takes_synced_offsets is true", "Moldau's tagged field for followers, which Kafka ignores"),
         (r"session_id = (-2147483648|2147483647): ", "Kafka fails at session ids outside the range that it gives"),
         (r"a new session: topics\[0\].topic_id = id 0: ", "Kafka fails at a session with the zero id; ours says UNKNOWN_TOPIC_ID"),
         (r"a new session: topics\[0\].topic = 'nnn.*session_id is 0", "docs/reference/differences.md: ours keeps no session with an overlong name"),

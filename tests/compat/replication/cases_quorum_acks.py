@@ -382,6 +382,7 @@ def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
 
 @case(full=True)
 def lowering_k_beside_a_lone_leader_keeps_the_other_replicas_electable(context):
+    context.use_kafka_defaults()
     cluster = start(context)
     leader, topic = cluster.brokers[1], context.topic()
     create(cluster, topic, [1, 2, 3], configs={"quorum.required.acks": "3"})

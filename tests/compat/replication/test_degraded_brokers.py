@@ -164,6 +164,7 @@ def test_without_a_controller_only_a_leader_that_has_lost_its_followers_stops(co
 
 @pytest.mark.full
 def test_a_leader_with_stalled_metadata_is_replaced_and_knows_it(context):
+    context.use_kafka_defaults()
     cluster = new_cluster(context, 3, PROPERTIES)
     hung = cluster.brokers[1]
     disk = StalledDisk(hung, hung.data)

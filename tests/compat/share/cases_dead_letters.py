@@ -68,6 +68,7 @@ def removing_the_dead_letter_setting_frees_the_partition(context):
 
 @case(full=True)
 def missing_dead_letter_topic_holds_the_record_and_is_reported(context):
+    context.use_kafka_defaults()
     queue = Queue(context, {"errors.deadletterqueue.topic.name": "dlq.jobs", "share.partition.max.record.locks": "100"})
     member = reject(queue, b"bad")
     queue.add(*[b"good"] * 99)

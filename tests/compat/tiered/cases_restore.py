@@ -144,6 +144,7 @@ def a_restored_topic_grows_with_the_cluster(context):
 
 @case(full=True, within=240)
 def restored_replicas_survive_a_failover_and_fill_a_placeholder(context):
+    context.use_kafka_defaults()
     cluster = tiered_cluster(context, 3, controller="moldau", overrides={"enable.under.replicated.topic.creation": "true"}).start()
     first = cluster.brokers[1]
     create_on(first, "t", [1, 2, 3], configs=TIERED)
