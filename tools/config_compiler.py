@@ -205,8 +205,7 @@ In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione
 
 ## Brokers and controllers
 
-The column "dynamic" says whether a key can change while the node runs. A key is in effect unless its description says otherwise.
-If you set a key that has no effect to a value other than its default, the node logs that once at startup.
+The column "dynamic" says whether a key can change while the node runs.
 DescribeConfigs and `moldau config describe` report Kafka's read-only flag. It is false for some keys that Moldau reads only at startup,
 such as `listeners` and `sasl.enabled.mechanisms`. A change of those is refused, as this table says.
 
@@ -229,14 +228,22 @@ def own_key_rows(folder):
         yield f"| {subject} | {', '.join(keys)} |"
 
 
+WITHOUT_EFFECT = """Moldau accepts these keys of Kafka, and ignores them. If you set one to a value other than its default, the node logs the reason at startup,
+and so does `moldau config check`."""
+
+
 def document(folder, effects):
     """docs/reference/configuration.md."""
     out = INTRODUCTION.format(own_keys="\n".join(own_key_rows(folder))).splitlines()
-    texts = documentation(folder / "broker.config", effects)
+    texts, ignored = documentation(folder / "broker.config", effects), []
     for name, kind, default, valid, _, *rest in rows(folder / "broker.config"):
         effect, _ = effect_of(effects, name)
+        if effect == "none":
+            ignored.append(f"`{name}`")
+            continue
         how = "no" if effect == "start" else HOW.get(rest[0] if rest else "", "no")
         out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} | {how} | {cell(texts[name])} |")
+    out += ["", "### Keys without effect", "", WITHOUT_EFFECT, "", ", ".join(ignored)]
     for title, file, column in (("Replication throttles (dynamic broker keys)", "broker_quota", None),
                                 ("Topics", "topic", "broker default"), ("Groups", "group", "broker default"),
                                 ("Client metrics subscriptions", "client_metrics", None),
