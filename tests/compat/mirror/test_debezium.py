@@ -54,7 +54,7 @@ def test_a_connector_with_a_schema_history_moves_with_exact_results(context):
 
 
 def test_a_null_record_lets_a_connector_start_after_a_move_with_release_0_4(context):
-    """The remedy of docs/runbooks/mirror-failure.md."""
+    """The remedy of CHANGELOG.md."""
     source = context.new_broker(PROPERTIES | AUTO_CREATION, folder="source").start()
     database = context.close_at_end(Database(context.folder))
     database.execute("create database shop; create table shop.orders (id int primary key); insert into shop.orders values (1)")
