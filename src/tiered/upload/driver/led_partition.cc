@@ -132,10 +132,9 @@ void LedPartition::on_table(const SegmentTable& before, const SegmentTable& now)
     if (segment.end_offset >= local_start_) uploaded_end_ = std::min(uploaded_end_, segment.start_offset);
   };
   now.for_each_removed_since(before, upload_again);
+  replaced_.erase(replaced_.begin(), replaced_.lower_bound(local_start_));
   now.for_each_lost_since(before, [&](const RemoteSegment& segment) {
-    if (segment.end_offset < replaced_end_) return;
-    replaced_end_ = segment.next_offset();
-    upload_again(segment);
+    if (replaced_.insert(segment.end_offset).second) upload_again(segment);
   });
 }
 

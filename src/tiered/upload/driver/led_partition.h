@@ -5,6 +5,8 @@
 //   CatalogFirst  nothing is planned before the catalog has the records of all earlier leaders
 //   OwnStore      no upload or note goes to a store that lacks every trace of the records that are only remote
 #pragma once
+#include <set>
+
 #include "tiered/catalog/deletion_check.h"
 #include "tiered/upload/driver/segment_upload.h"
 #include "tiered/upload/driver/upload_context.h"
@@ -60,7 +62,7 @@ class LedPartition {
   Offset local_start_{0};
   Offset uploaded_end_{0};  // the local offsets below it have a remote copy
   // A lost segment is uploaded again only once, because the store may lose every upload.
-  Offset replaced_end_{0};
+  std::set<Offset> replaced_;  // their last offsets, from the local start on
   std::optional<RemoteSegment> trial_;  // a failed attempt that is kept until the store accepts its objects
   NoteState note_state_;
   std::optional<SegmentTable> at_disabling_;  // set while the remote data is to be deleted
