@@ -213,7 +213,7 @@ def restore_has_the_records_before_an_unclean_election_inside_a_segment(context)
     lose_all_disks(cluster)
     cluster.start()
     assert ranges(restore(one, "t", "--yes")[0]) == [(0, 15)]
-    leader = cluster.brokers[cluster.in_sync("t", 2)[0]["leader_id"]]
+    leader = cluster.brokers[cluster.in_sync("t", 3)[0]["leader_id"]]
     assert listed(leader, "t", LATEST) == 15
     write(leader, "t", 15, 30)
     wait_until_remote(leader, "t", 20)
