@@ -62,7 +62,7 @@ class LedPartition {
   Offset local_start_{0};
   Offset uploaded_end_{0};  // the local offsets below it have a remote copy
   // A lost segment is uploaded again only once, because the store may lose every upload.
-  std::set<Offset> replaced_;  // their last offsets, from the local start on
+  std::set<Offset> replaced_;           // their last offsets, from the local start on
   std::optional<RemoteSegment> trial_;  // a failed attempt that is kept until the store accepts its objects
   NoteState note_state_;
   std::optional<SegmentTable> at_disabling_;  // set while the remote data is to be deleted
