@@ -9,7 +9,6 @@ namespace moldau::api::testing {
 
 class TestTransactions final : public ports::TransactionsPort {
  public:
-  bool available(const io::Lane& /*from*/) const override { return true; }
   PartitionId partition_for(const io::Lane& /*from*/, const TopicImage& state_topic,
                             std::string_view id) const override {
     return PartitionId(coordinator_partition(id, static_cast<int32_t>(state_topic.partitions.size())));

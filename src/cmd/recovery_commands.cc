@@ -78,7 +78,7 @@ Result<NodeBackup> fetch_backup(client::Cluster& cluster) {
   if (reply->report.empty())
     return fail(
         ErrorCode::kUnsupportedVersion,
-        "this broker is Apache Kafka or an older release. Use another one, or --config on a stopped node");
+        "this broker is Apache Kafka. Use another one, or --config on a stopped node");
   auto backup = decode_backup(reply->report);
   if (!backup) return invalid_config("the broker's backup " + backup.error().message);
   return backup;

@@ -86,9 +86,6 @@ void decode_variable(const std::string& key, std::string& value, std::vector<std
     return warn(
         " has a backslash, which is taken literally. Kafka's image reads it as an escape, such as \\\\ for "
         "one backslash.");
-  if (key.ends_with(".rules"))
-    warn(
-        " is read with the escapes of a properties file, as in Kafka's image. Moldau 0.2 took it literally.");
   value = *std::move(unescaped);
 }
 

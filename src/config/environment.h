@@ -2,7 +2,7 @@
 // is log.retention.ms; of several underscores, two stand for one, three for a dash. KAFKA_CFG_… means the same and
 // counts before KAFKA_…. Names and values are decoded like the lines of a file, and trimmed.
 // That image reads the escapes of a properties file in every value. Here they count only where the literal value cannot be
-// meant, because Moldau 0.2 took all values literally.
+// meant, so that a password with a backslash stays as it is.
 #pragma once
 #include <optional>
 #include <span>

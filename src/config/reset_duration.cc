@@ -24,13 +24,12 @@ double take_duration_part(std::string_view& text, char unit) {
 
 }  // namespace
 
-std::optional<Duration> parse_reset_duration(std::string_view text) {
+std::optional<Duration> parse_iso_duration(std::string_view text) {
   const auto take = [&text](std::string_view prefix) {
     const bool found = text.starts_with(prefix);
     if (found) text.remove_prefix(prefix.size());
     return found;
   };
-  if (!take("by_duration:")) return std::nullopt;
   std::string normalized = lower_case(text);
   std::ranges::replace(normalized, ',', '.');
   text = normalized;
@@ -45,6 +44,11 @@ std::optional<Duration> parse_reset_duration(std::string_view text) {
   if (negated) seconds = -seconds;
   if (!text.empty() || seconds < 0) return std::nullopt;
   return from_seconds(seconds);
+}
+
+std::optional<Duration> parse_reset_duration(std::string_view text) {
+  constexpr std::string_view kPrefix = "by_duration:";
+  return text.starts_with(kPrefix) ? parse_iso_duration(text.substr(kPrefix.size())) : std::nullopt;
 }
 
 }  // namespace moldau::config

@@ -105,6 +105,7 @@ Result<Plan<protocol::ControllerRegistrationResponse>> plan_controller_registrat
   if (!image.metadata_version().controller_registration)
     return fail(ErrorCode::kUnsupportedVersion,
                 "The current MetadataVersion is too old to support controller registrations.");
+  TRY(check_release(request.features));
   TRY(check_listeners(request));
   TRY(check_metadata_version(image, request.features, "controller"));
   protocol::RegisterControllerRecord record;

@@ -163,24 +163,6 @@ Status check_features(const ClusterImage& image, const protocol::BrokerRegistrat
   return supported;
 }
 
-// An older release takes its first local offset for the log start offset, and the next leader deletes the objects below it.
-Status check_knows_tiering(const ClusterImage& image, const protocol::BrokerRegistrationRequest& request) {
-  Status knows;
-  if (std::ranges::none_of(request.features, [](const auto& feature) {
-        return feature.name == kMoldauFeature && feature.max_supported_version < kMoldauVersionWithTiering;
-      }))
-    return knows;
-  image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
-    const std::string* enabled = image.config(ConfigType::kTopic, topic.name, "remote.storage.enable");
-    if (knows && enabled && config::parse_boolean(*enabled) == true)
-      knows =
-          fail(ErrorCode::kUnsupportedVersion,
-               "The topic " + topic.name +
-                   " is tiered, but the broker runs a release of Moldau without tiered storage. Upgrade it.");
-  });
-  return knows;
-}
-
 // Whether the registered incarnation may be alive, so that another one must wait.
 bool may_still_run(const ControllerView& view, const BrokerRegistration& existing,
                    const protocol::BrokerRegistrationRequest& request, Instant now) {
@@ -237,6 +219,7 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   const MetadataVersion& version = image.metadata_version();
   const BrokerId id(request.broker_id);
   TRY(check_same_cluster(id, request.cluster_id, view.cluster_id()));
+  TRY(check_release(request.features));
   const BrokerRegistration* existing = image.broker(id);
   const bool same = existing && existing->incarnation == request.incarnation_id;
   if (existing && !same && may_still_run(view, *existing, request, now))
@@ -249,7 +232,6 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   if (version.directory_assignment) TRY(check_directories(image, id, request.log_dirs));
   TRY(check_listeners(request));
   TRY(check_features(image, request));
-  TRY(check_knows_tiering(image, request));
 
   Plan<protocol::BrokerRegistrationResponse> plan;
   plan.atomic = false;  // the ISR changes are good on their own, and may be many
@@ -269,7 +251,7 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   plan.records.add(record, version.register_broker_record);
   plan.response.broker_epoch = record.broker_epoch;
   plan.response.claim_refused = !is_clean && std::ranges::any_of(request.features, [](const auto& feature) {
-    return feature.name == kMoldauFeature && feature.max_supported_version >= kMoldauVersionWithConflicts;
+    return feature.name == kMoldauFeature;
   });
   return plan;
 }

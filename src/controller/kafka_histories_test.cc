@@ -72,6 +72,8 @@ std::set<int32_t> ids_in(const std::string& text) {
 
 class Player : public test::Scenario {
  public:
+  Player() { run("option kafka=true"); }
+
   // Partitions of which a replica is being added and removed.
   std::set<std::string> taking_back() {
     std::set<std::string> names;

@@ -7,7 +7,7 @@
 #include "controller/damage/damage_reports.h"
 #include "controller/partition/partition_changes.h"
 #include "controller/topic_assignment.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -141,7 +141,7 @@ class Reassignments {
   ReplicaList with_unfinished(const ReplicaList& adding, const PartitionRegistration& p) const {
     std::vector<int32_t> all = adding.to_vector();
     for (const int32_t id : p.adding_replicas.raw())
-      if (!p.is_member(BrokerId(id)) && has_safety_version(view_.image, BrokerId(id))) all.push_back(id);
+      if (!p.is_member(BrokerId(id)) && runs_moldau(view_.image, BrokerId(id))) all.push_back(id);
     std::ranges::sort(all);
     return ReplicaList(all);
   }

@@ -42,6 +42,16 @@ Status check_metadata_version(const ClusterImage& image, const Features& feature
                                                   "cluster, format it with --release-version 4.4-IV2.");
 }
 
+template <class Features>
+Status check_release(const Features& features) {
+  for (const auto& f : features)
+    if (f.name == kMoldauFeature && f.max_supported_version < kLastReleaseLevel)
+      return fail(ErrorCode::kUnsupportedVersion,
+                  "It runs a release of Moldau before 0.5, which cannot be in one cluster with this release. Upgrade all "
+                  "nodes to 0.5 first. Or stop all nodes, and start them all with this release.");
+  return {};
+}
+
 template <class Request, class Record>
 void copy_listeners_and_features(const Request& request, Record& record) {
   for (const auto& l : request.listeners)

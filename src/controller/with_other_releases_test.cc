@@ -5,7 +5,6 @@
 #include "controller/testdata/controller_requests.h"
 #include "controller/tiering/tiered_configs.h"
 #include "metadata/backup/topic_restore.h"
-#include "metadata/safety_version.h"
 #include "protocol/metadata/topic_record.h"
 
 namespace moldau {
@@ -38,13 +37,11 @@ TEST_F(OtherReleases, QuorumOptInNeedsEveryRegisteredNode) {
   };
   register_broker(1, 0);
   EXPECT_FALSE(is_accepted());
-  register_broker(1, 3);
-  EXPECT_FALSE(is_accepted());
-  register_broker(1, kMoldauVersionWithSafety);
-  protocol::RegisterControllerRecord controller{.controller_id = 7, .features = {{kMoldauFeature, 0, 3}}};
+  register_broker(1, kThisReleaseLevel);
+  protocol::RegisterControllerRecord controller{.controller_id = 7};
   write(controller, 0);
   EXPECT_FALSE(is_accepted());
-  controller.features[0].max_supported_version = kMoldauVersionWithSafety;
+  controller.features = {{kMoldauFeature, 0, kThisReleaseLevel}};
   write(controller, 0);
   EXPECT_TRUE(is_accepted());
   EXPECT_FALSE(quorum_acks_opt_in(cluster_.image(), "__consumer_offsets"));
@@ -56,15 +53,13 @@ TEST_F(OtherReleases, TieringNeedsAStoreOnEveryMoldauBroker) {
         validate_tiered_configs("t", {{"remote.storage.enable", "true"}}, cluster_.image(), {});
     return valid ? "" : valid.error().message;
   };
-  register_broker(1, kMoldauVersionWithTiering);
+  register_broker(1, kThisReleaseLevel);
   EXPECT_TRUE(refusal().starts_with("Tiered Storage functionality is disabled"));
   write(protocol::RegisterBrokerRecord{.broker_id = 2,
-                                       .features = {{kMoldauFeature, 0, kMoldauVersionWithTiering},
+                                       .features = {{kMoldauFeature, 0, kThisReleaseLevel},
                                                     {kTieredStoreFeature, 0, 1}}},
         3);
   EXPECT_TRUE(refusal().starts_with("Broker 1 has no tiered storage"));
-  register_broker(1, kMoldauVersionWithSafety);
-  EXPECT_TRUE(refusal().starts_with("Broker 1 runs a release"));
   register_broker(1, 0);
   EXPECT_EQ(refusal(), "");
 }
@@ -85,7 +80,7 @@ TEST_F(OtherReleases, ARestoreNeedsMoldauBrokersAndCanBeRepeated) {
   EXPECT_EQ(send(), ErrorCode::kInvalidRequest);
   write(protocol::RegisterBrokerRecord{.broker_id = 1,
                                        .broker_epoch = 2,
-                                       .features = {{kMoldauFeature, 0, kMoldauVersionWithTiering},
+                                       .features = {{kMoldauFeature, 0, kThisReleaseLevel},
                                                     {kTieredStoreFeature, 0, 1}},
                                        .fenced = false},
         3);
@@ -116,7 +111,7 @@ TEST_F(OtherReleases, KafkaGetsAnErrorForADeferredDirectoryReport) {
     return static_cast<ErrorCode>(plan.response.directories.at(0).topics.at(0).partitions.at(0).error_code);
   };
   EXPECT_EQ(result(), ErrorCode::kLeaderNotAvailable);
-  register_broker(1, kMoldauVersionWithSafety);
+  register_broker(1, kThisReleaseLevel);
   EXPECT_EQ(result(), ErrorCode::kNone);
 }
 

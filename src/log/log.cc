@@ -34,8 +34,6 @@ void Log::detach() {
 }
 
 void Log::update_options(const LogOptions& options) {
-  if (options.lists_header_sums != parts_.options.lists_header_sums) parts_.durable.has_new_sums = true;
-  parts_.manifest->allow_header_sums(options.lists_header_sums);
   parts_.options = options;
   if (!parts_.options.may_be_remote())
     (void)advance_log_start(parts_.segments.local_start(), parts_.segments.end(),

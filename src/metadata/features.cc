@@ -62,7 +62,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kMirrorFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithHeaderSums},
+    {kMoldauFeature, 0, kThisReleaseLevel},
     {kQuorumAcksFeature, 0, 1},
     {kRegistryFeature, 0, 1},
     {kShareFeature, 0, 2},

@@ -52,22 +52,9 @@ inline constexpr int16_t kMoldauMetadataVersion = 1000;  // moldau-1.0-IV0
 inline constexpr int16_t kClusterIdRecordType = 1000;
 
 // The levels of moldau.version. A node registers with the highest one that it supports, and Apache Kafka's nodes with none.
-// What a node can do from each level on:
-inline constexpr int16_t kMoldauVersion = 1;  // run at kMoldauMetadataVersion
-inline constexpr int16_t kMoldauVersionWithSecurity =
-    2;  // replay ACLs, SCRAM credentials and tokens, as Kafka can too
-inline constexpr int16_t kMoldauVersionWithReports = 3;  // respond to requests for reports
-inline constexpr int16_t kMoldauVersionWithSafety =
-    4;  // exchange what keeps replicas from losing or resurrecting records
-inline constexpr int16_t kMoldauVersionWithHealing =
-    5;  // report damage and free space, and repair other replicas
-inline constexpr int16_t kMoldauVersionWithTiering = 6;  // host tiered topics
-inline constexpr int16_t kMoldauVersionWithJournal = 7;  // replay a journal
-inline constexpr int16_t kMoldauVersionWithClientReports =
-    7;  // the reports from kClients on, and DescribeAcls' `check_access`
-inline constexpr int16_t kMoldauVersionWithConflicts = 8;   // defend committed records, and compare clocks
-inline constexpr int16_t kMoldauVersionWithHeaderSums = 9;  // keep the sums of batch headers in a manifest
-inline constexpr int16_t kMoldauVersionWithAges = 9;        // tell the age of unread records in ListOffsets
+inline constexpr int16_t kMoldauVersion = 1;  // the first that runs at kMoldauMetadataVersion
+inline constexpr int16_t kLastReleaseLevel = 9;  // of release 0.5; the controller refuses nodes below it
+inline constexpr int16_t kThisReleaseLevel = 9;
 
 // A broker registers with it if it has a store for tiered storage. Never finalized.
 inline constexpr std::string_view kTieredStoreFeature = "moldau.tiered.store";

@@ -26,8 +26,6 @@ class TransactionsPort {
  public:
   virtual ~TransactionsPort() = default;
 
-  // False while the cluster has a broker of a release without transactions.
-  virtual bool available(const io::Lane& from) const = 0;
   // The partition of __transaction_state that holds the id. `state_topic` has at least one partition.
   virtual PartitionId partition_for(const io::Lane& from, const TopicImage& state_topic,
                                     std::string_view transactional_id) const = 0;

@@ -13,7 +13,7 @@ struct BrokerStanding {
   bool fenced = false;
   bool shutting_down = false;
   std::string rack = {};            // empty: none
-  bool has_safety_version = false;  // metadata/safety_version.h
+  bool runs_moldau = false;  // metadata/peers.h
 };
 
 class BrokerView {

@@ -13,7 +13,7 @@ namespace moldau {
 
 // What the metadata says about one replica.
 enum class ConflictStanding : uint8_t {
-  kUnsupported,  // a controller, or a broker of the partition, is Apache Kafka or an older release
+  kUnsupported,  // a controller, or a broker of the partition, is Apache Kafka
   kDefends,
   kInConflict,   // the logs were compared, and the leader still lacks its records
   kMayTruncate,  // an unclean election has given them up

@@ -10,8 +10,7 @@
 #include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "metadata/defaults.h"
-#include "metadata/healing_version.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "metadata/topic_names.h"
 #include "ports/configs.h"
 #include "replication/partition/clock_comparison.h"
@@ -358,10 +357,8 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
   const ClusterImage& image = parts_.follower.images().current(home_);
   const ControllerRegistration* controller =
       image.controllers().find(parts_.storage.raft->announced_leader().leader);
-  if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
-  if (controller && !has_conflicts_version(controller->features))
-    for (auto& disk : heartbeat.disks) disk.replica_bytes = -1;
-  if (controller && has_conflicts_version(controller->features)) {
+  if (controller && runs_moldau(controller->features)) {
+    heartbeat.disks = disks_->usage();
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
     auto silent = replication_->silent_leaders().overdue(home_.clock().now());
     if (options_.boolean("broker.degradation.detection.enable")) silent.merge(links_.review());
@@ -376,8 +373,8 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
                               "asking to be fenced: " + parts_.disks.stalls().describe());
     heartbeat.want_fence = true;
   }
-  // It is also sent to a controller whose release is unknown, because without a comparison the broker trusts its own clock.
-  if (!controller || has_conflicts_version(controller->features))
+  // It is also sent to a controller that is not registered, because without a comparison the broker trusts its own clock.
+  if (!controller || runs_moldau(controller->features))
     heartbeat.clock_ms = home_.clock().wall_ms();
   // A broker that cannot follow the metadata log would not learn that it has been elected.
   if (!heartbeat.want_shut_down && !options_.is_only_voter() &&

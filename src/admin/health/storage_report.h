@@ -92,7 +92,7 @@ struct StorageReport {
   std::vector<ReportedDamage> remote_damage = {};   // `file` is the key of an object
   std::string stall = {};                           // a message, if a disk does not respond
   std::vector<ReportedDegradation> degraded = {};   // only from the active controller
-  std::vector<int32_t> older_controllers = {};      // registered ones that settle no conflicts
+  std::vector<int32_t> older_controllers = {};      // registered ones that run Apache Kafka
   std::vector<std::string> stalled_queues = {};     // messages
   std::vector<std::string> stalled_mirrors = {};    // messages
   std::vector<std::string> registry_problems = {};  // messages

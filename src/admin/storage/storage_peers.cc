@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "metadata/healing_version.h"
+#include "metadata/peers.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace moldau::admin {
@@ -11,13 +11,13 @@ StoragePeers::Targets StoragePeers::targets(const ClusterImage& image) const {
   Targets found;
   for (const auto& [id, at] : parts_.voters()) {
     const ControllerRegistration* controller = image.controllers().find(id);
-    if (controller && has_healing_version(controller->features)) found[id] = {&parts_.controllers, at};
+    if (controller && runs_moldau(controller->features)) found[id] = {&parts_.controllers, at};
   }
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     const RegisteredListener* at = broker.listener(parts_.inter_broker_listener);
     if (broker.fenced)
       found.erase(id);
-    else if (parts_.brokers && at && has_healing_version(broker.features))
+    else if (parts_.brokers && at && runs_moldau(broker.features))
       found[id] = {parts_.brokers, {at->host, at->port}};
   });
   found.erase(parts_.self);

@@ -5,7 +5,7 @@
 #include "admin/storage/restored_logs.h"
 #include "config/cleanup_pause.h"
 #include "config/value.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "replication/logs/lane_survey.h"
 #include "replication/partition/lane_damage.h"
 
@@ -83,7 +83,7 @@ void list_controllers(const ClusterImage& image, const StoragePeers::Targets& pe
   for (const auto& [id, target] : peers)
     if (!image.broker(id)) report.controllers.push_back(id.value);
   image.controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
-    if (!has_conflicts_version(controller.features)) report.older_controllers.push_back(id.value);
+    if (!runs_moldau(controller.features)) report.older_controllers.push_back(id.value);
   });
 }
 

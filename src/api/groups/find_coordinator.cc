@@ -32,22 +32,19 @@ struct KeyType {
   int8_t id;
   ResourceType resource;  // the client needs DESCRIBE on the key
   std::string_view topic;
-  bool (*available)(const Services&, const io::Lane&);
   PartitionId (*partition_for)(const Services&, const io::Lane&, const TopicImage&, std::string_view key);
 };
 
 constexpr KeyType kKeyTypes[] = {
-    {0, ResourceType::kGroup, kConsumerOffsetsTopic, [](const Services&, const io::Lane&) { return true; },
+    {0, ResourceType::kGroup, kConsumerOffsetsTopic,
      [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
        return s.broker->groups.partition_for(lane, topic, key);
      }},
     {1, ResourceType::kTransactionalId, kTransactionStateTopic,
-     [](const Services& s, const io::Lane& lane) { return s.broker->transactions.available(lane); },
      [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
        return s.broker->transactions.partition_for(lane, topic, key);
      }},
     {kShareKeyType, ResourceType::kCluster, kShareGroupStateTopic,
-     [](const Services&, const io::Lane&) { return true; },
      [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
        return s.broker->share_coordinator.partition_for(lane, topic, *canonical_share_key(key));
      }},
@@ -72,7 +69,7 @@ Found find(const Services& services, const Call& call, const KeyType* type, cons
   const Found unavailable{ErrorCode::kCoordinatorNotAvailable};
   const ClusterImage& image = services.image(call.lane());
   const TopicImage* topic = image.topic(type->topic);
-  if (!type->available(services, call.lane()) || !topic || topic->partitions.empty()) return unavailable;
+  if (!topic || topic->partitions.empty()) return unavailable;
   const PartitionId index = type->partition_for(services, call.lane(), *topic, key.text);
   const PartitionRegistration* partition = topic->partition(index);
   const BrokerRegistration* broker = partition ? image.broker(partition->leader) : nullptr;
@@ -126,7 +123,7 @@ void handle_find_coordinator(Services& services, Call call) {
   // The internal topic is created in this broker's name, and only for a client that may use it.
   const bool any_allowed = std::ranges::find(keys, ErrorCode::kNone, &CoordinatorKey::denial) != keys.end();
   io::Lane& lane = call.lane();
-  if (!any_allowed || !type->available(services, lane) || services.image(lane).topic(type->topic))
+  if (!any_allowed || services.image(lane).topic(type->topic))
     return answer(services, call, type, keys);
 
   auto respond = [&services, type, keys = std::move(keys)](Call& open) {

@@ -79,37 +79,6 @@ struct ValueBuilder {
   std::string chars;              // the earlier parts of a key or string
 };
 
-// "-007", ".5" and "1." as JSON spells them. Any other word stays as it is.
-std::string standard_number(std::string_view word) {
-  double ignored = 0;
-  if (std::from_chars(word.data(), word.data() + word.size(), ignored).ptr != word.data() + word.size())
-    return std::string(word);
-  std::string sign = word.starts_with('-') ? "-" : "";
-  std::string digits = "0" + std::string(word.substr(sign.size()));
-  const auto is_digit = [&](size_t at) {
-    return at < digits.size() && digits[at] >= '0' && digits[at] <= '9';
-  };
-  size_t zeros = 0;
-  while (digits[zeros] == '0' && is_digit(zeros + 1)) ++zeros;
-  if (const size_t point = digits.find('.'); point != std::string::npos && !is_digit(point + 1))
-    digits.insert(point + 1, "0");
-  return fmt::format("{:>{}}", sign + digits.substr(zeros),
-                     word.size());  // blanks keep later positions the same
-}
-
-std::string with_standard_numbers(std::string_view text) {
-  std::string out;
-  bool in_string = false;
-  for (size_t at = 0; at < text.size();) {
-    const size_t word = in_string ? 0 : text.substr(at).find_first_not_of("+-0123456789.eE");
-    const std::string_view part = text.substr(at, word > 0 ? word : text[at] == '\\' ? 2 : 1);
-    if (part == "\"") in_string = !in_string;
-    out += word > 0 ? standard_number(part) : std::string(part);
-    at += part.size();
-  }
-  return out;
-}
-
 Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds) {
   boost::json::parse_options options;
   options.max_depth = max_depth;
@@ -119,8 +88,6 @@ Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds) {
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (!error && used == text.size()) return builds ? std::move(parser.handler().values.back()) : Value();
-  if (const std::string plain = with_standard_numbers(text); plain != text)
-    return run_parser(plain, max_depth, builds);
   return invalid_request(fmt::format("not JSON at character {}: {}", used + 1,
                                      error ? error.message() : "text follows the value"));
 }

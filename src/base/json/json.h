@@ -22,7 +22,7 @@ using Array = boost::json::array;
 inline constexpr size_t kMaxDepth = 65;
 
 // One value, nested at most `max_depth` deep. Bytes of strings that are not UTF-8 are kept. Of two members with the same name, the
-// first counts. As in earlier releases, `007`, `.5` and `1.` are numbers. One that no double can hold reads as NaN.
+// first counts. A number that no double can hold reads as NaN.
 // Error: INVALID_REQUEST with the position.
 Result<Value> parse(std::string_view text, size_t max_depth = kMaxDepth);
 // The same without the value, which takes many times the memory of its text.

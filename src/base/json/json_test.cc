@@ -33,12 +33,8 @@ TEST(Json, DoublesAreRoundedCorrectly) {
   EXPECT_TRUE(std::isnan(parse("1e999").value().as_double()));
 }
 
-TEST(Json, NumbersNeedNotBeSpelledStrictly) {
-  EXPECT_EQ(serialize(parse(R"({"a\" 01":007,"b":[00,-001,100]})").value()),
-            R"({"a\" 01":7,"b":[0,-1,100]})");
-  EXPECT_EQ(parse("01.005e-01").value(), Value(0.1005));
-  EXPECT_EQ(parse("[.5,-.5,1.,2.e1,true]").value(), Value(Array{0.5, -0.5, 1.0, 20.0, true}));
-  for (const char* text : {".", "-", "1.2.3", "+1", "1e"}) EXPECT_FALSE(parse(text)) << text;
+TEST(Json, NumbersAreSpelledStrictly) {
+  for (const char* text : {"007", ".5", "1.", "-", "1.2.3", "+1", "1e"}) EXPECT_FALSE(parse(text)) << text;
   EXPECT_EQ(parse("[01,]").error().message, "not JSON at character 5: syntax error");
 }
 

@@ -106,9 +106,6 @@ Status create_mirror(Session& session, const MirrorSetup& setup) {
     TRY(enable_mirrors(session));
     created = alter_mirror(session.cluster, scope, "create", with_defaults);
   }
-  // A script may repeat the command with which 0.4 has created the mirror.
-  if (!created && created.error().code == ErrorCode::kDuplicateResource)
-    created = alter_mirror(session.cluster, scope, "create", settings);
   TRY(std::move(created));
   TRY(show_changed_mirror(session, scope, mirror::State::kMirroring));
   session.conclude(fmt::format("Created mirror {}.", scope.name));

@@ -121,7 +121,7 @@ void warn_of_retired_controllers(Session& session, const health::ClusterState& s
   for (const int32_t id : older)
     if (!state.quorum.voter(id))
       session.warn(fmt::format(
-          "warning: controller {0} is no voter, but is registered as Kafka or an older release. That turns "
+          "warning: controller {0} is no voter, but is registered as Apache Kafka. That turns "
           "off the protection against missing disks. If it has stopped for good, run "
           "`moldau quorum remove {0} --unregister`",
           id));

@@ -1,4 +1,5 @@
 #include "console/api/broker_reports.h"
+#include "metadata/peers.h"
 
 #include <fmt/format.h>
 
@@ -6,20 +7,10 @@
 
 namespace moldau::console {
 
-bool announces_reports(const FeatureRanges& features, int16_t level) {
-  const auto own = features.find(kMoldauFeature);
-  return own != features.end() && own->second.max_level >= level;
-}
-
-bool broker_reports(const ClusterImage& image, BrokerId id, int16_t level) {
-  const BrokerRegistration* broker = image.broker(id);
-  return broker && announces_reports(broker->features, level);
-}
-
 std::unexpected<Error> lacks_report(std::string_view node, std::string_view subject) {
   return fail(
       ErrorCode::kUnsupportedVersion,
-      fmt::format("{} runs Apache Kafka or an older Moldau, which does not report {}.", node, subject));
+      fmt::format("{} runs Apache Kafka, which does not report {}.", node, subject));
 }
 
 std::unexpected<Error> report_denied() {
@@ -70,7 +61,7 @@ Status for_each_broker_report(const Call& call, const WantedReport& wanted, Warn
   std::ranges::sort(brokers);
   std::vector<Ask> asks;
   for (const BrokerId broker : brokers) {
-    if (broker_reports(call.image, broker, wanted.level))
+    if (runs_moldau(call.image, broker))
       asks.push_back({broker, broker_report_request(wanted.kind)});
     else if (call.image.broker(broker))
       warnings.add(

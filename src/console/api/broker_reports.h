@@ -1,4 +1,4 @@
-// Requests reports (protocol/reports.h) from brokers. Only nodes that have registered for a report are sent its request.
+// Requests reports (protocol/reports.h) from brokers. Only Moldau's nodes are sent such a request.
 #pragma once
 #include <functional>
 
@@ -10,9 +10,6 @@
 
 namespace moldau::console {
 
-// `level` is of moldau.version.
-bool announces_reports(const FeatureRanges& features, int16_t level = kMoldauVersionWithReports);
-bool broker_reports(const ClusterImage& image, BrokerId id, int16_t level = kMoldauVersionWithReports);
 std::unexpected<Error> lacks_report(std::string_view node, std::string_view subject);
 std::unexpected<Error> report_denied();
 Result<json::Object> parse_report(Bytes report);
@@ -26,7 +23,6 @@ Result<json::Object> read_broker_report(
 
 struct WantedReport {
   ReportKind kind;
-  int16_t level;
   std::string subject;  // for the warnings
 };
 // In the order of the unfenced brokers' ids. A broker without the report gets a warning.

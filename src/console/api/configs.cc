@@ -14,6 +14,7 @@
 #include "metadata/cluster_image.h"
 #include "metadata/defaults.h"
 #include "metadata/features.h"
+#include "metadata/peers.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::console {
@@ -122,7 +123,7 @@ Result<json::Object> get_broker_keys(const Call& call, std::optional<BrokerId> b
   TRY_ASSIGN(auto entries, config_entries_of(call.cluster, resource, true));
   const BrokerRegistration* registered = broker ? call.image.broker(*broker) : nullptr;
   const EditScope scope{.is_one_broker = broker.has_value(),
-                        .runs_moldau = !registered || registered->features.contains(kMoldauFeature),
+                        .runs_moldau = !registered || runs_moldau(registered->features),
                         .has_elr = call.image.feature_level(kEligibleLeaderReplicasFeature) > 0,
                         .has_default_min_isr = defaults_in_force(call.image) == Defaults::kMoldau,
                         .has_quorum_acks = call.image.feature_level(kQuorumAcksFeature) > 0};

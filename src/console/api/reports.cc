@@ -11,6 +11,7 @@
 #include "console/api/input.h"
 #include "console/api/warnings.h"
 #include "metadata/cluster_image.h"
+#include "metadata/peers.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_groups.h"
@@ -31,7 +32,7 @@ Result<json::Object> request_health(const Call& call) {
   TRY_ASSIGN(const std::vector<BrokerId> brokers, report_brokers(call));
   Result<json::Object> verdict = lacks_report("Every running broker", "the cluster's health");
   for (const BrokerId broker : brokers) {
-    if (!broker_reports(call.image, broker)) continue;
+    if (!runs_moldau(call.image, broker)) continue;
     verdict = read_broker_report(
         broker,
         call.cluster.ask_broker(broker, broker_report_request(ReportKind::kHealth), kHealthReportTimeout));
@@ -48,7 +49,7 @@ Status check_controller_reports(const ClusterImage& image, BrokerId id, std::str
   const ControllerRegistration* controller = image.controllers().find(id);
   const BrokerRegistration* broker = image.broker(id);
   if (controller || broker) {
-    if (announces_reports(controller ? controller->features : broker->features)) return {};
+    if (runs_moldau(controller ? controller->features : broker->features)) return {};
     return lacks_report(fmt::format("The active controller, node {},", id.value), subject);
   }
   if (image.empty() || image.metadata_version().controller_registration)
@@ -104,7 +105,7 @@ Result<json::Object> request_controller_report(const Call& call,
                                                std::string_view subject) {
   TRY_ASSIGN(std::vector<BrokerId> brokers, report_brokers(call));
   // Any broker forwards the request without reading it, so the others serve if none has reports.
-  std::ranges::stable_partition(brokers, [&](BrokerId id) { return broker_reports(call.image, id); });
+  std::ranges::stable_partition(brokers, [&](BrokerId id) { return runs_moldau(call.image, id); });
   const Instant deadline = call.cluster.wire().now() + kControllerReportTimeout;
   client::Retry retry(call.cluster, kControllerReportTimeout);
   for (size_t next = 0;;) {
@@ -125,7 +126,7 @@ Result<json::Object> request_controller_report(const Call& call,
 
 Result<json::Object> try_rebalance_report(const Call& call, const std::string& group) {
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, group));
-  if (!broker_reports(call.image, coordinator))
+  if (!runs_moldau(call.image, coordinator))
     return lacks_report(fmt::format("The group's coordinator, broker {},", coordinator.value), "rebalances");
   const auto reply = call.cluster.ask_broker(
       coordinator, protocol::DescribeGroupsRequest{.groups = {group}, .report_rebalances = true},
@@ -165,7 +166,7 @@ Result<json::Object> get_health(const Call& call) {
 Result<json::Object> get_traffic(const Call& call) {
   Warnings warnings;
   json::Array counters;
-  TRY(for_each_broker_report(call, {ReportKind::kTraffic, kMoldauVersionWithReports, "traffic"}, warnings,
+  TRY(for_each_broker_report(call, {ReportKind::kTraffic, "traffic"}, warnings,
                              [&](json::Object report) { counters.push_back(std::move(report)); }));
   return json::Object{{"brokers", std::move(counters)}, {"warnings", warnings.to_json()}};
 }

@@ -104,7 +104,6 @@ Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView
                                                             AclIndex& index, RandomStream& random) {
   if (std::ranges::any_of(request.creations, is_filter))  // Kafka's code
     return fail(ErrorCode::kUnknownServerError, "ANY and MATCH are for filters; an ACL cannot have them.");
-  TRY(check_nodes_read_security_records(view));
   Plan<protocol::CreateAclsResponse> plan;
   std::set<StandardAcl> missing;
   for (const AclCreation& c : request.creations) {

@@ -7,7 +7,6 @@
 #include "controller/admin/schemas_topic_rules.h"
 #include "controller/configs/eligible_leader_configs.h"
 #include "controller/mirroring/mirror_commands.h"
-#include "controller/tiering/tiered_configs.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/cluster_id_record.h"
 #include "protocol/metadata/feature_level_record.h"
@@ -160,19 +159,6 @@ Status check_quorum_acks_unused(const ClusterImage& image) {
                  " still uses quorum elections. Retry when it has a leader and enough replicas in sync.");
 }
 
-// Releases without tiered storage give up the remote records. They refuse to start at either of these levels, which Kafka accepts.
-Status check_tiering_stays_guarded(const ClusterImage& image, std::string_view lowered, const Levels& then) {
-  const auto guards = [](std::string_view name) { return name == kShareFeature || name == kStreamsFeature; };
-  const auto remains = [&](const auto& feature) { return guards(feature.first) && feature.second > 0; };
-  if (!guards(lowered) || std::ranges::any_of(then, remains)) return {};
-  const TopicImage* tiered = any_tiered_topic(image);
-  if (!tiered) return {};
-  return invalid(
-      "Without share.version and streams.version, an older release of Moldau could start, and would lose the "
-      "remote records of topic " +
-      tiered->name + ". Turn its tiering off first, or downgrade with --unsafe if no such release will run.");
-}
-
 Status check_update(const ControllerView& view, const UpdateFeaturesRequest::FeatureUpdateKey& update,
                     const Levels& then) {
   const std::string_view name = update.feature;
@@ -191,8 +177,6 @@ Status check_update(const ControllerView& view, const UpdateFeaturesRequest::Fea
   if (level > now && type != UpgradeType::kUpgrade) return invalid("Can't downgrade to a newer version.");
   if (name == kKraftFeature) return check_kraft_version(now, level);
   if (name == kMetadataVersionFeature) return check_metadata_version(now, level, type);
-  if (level < now && type == UpgradeType::kSafeDowngrade)
-    TRY(check_tiering_stays_guarded(view.image, name, then));
   if (name == kQuorumAcksFeature && level < now) TRY(check_quorum_acks_unused(view.image));
   if (const auto quorum = then.find(kQuorumAcksFeature);
       name == kEligibleLeaderReplicasFeature && quorum != then.end())

@@ -65,7 +65,6 @@ void add_scram_record(const UserChange& change, RecordBuffer& records) {
 
 Result<Plan<protocol::AlterUserScramCredentialsResponse>> plan_scram_credentials(
     const ControllerView& view, const protocol::AlterUserScramCredentialsRequest& request) {
-  TRY(check_nodes_read_security_records(view));
   std::map<std::string_view, UserChange> users;
   const auto add = [&](const auto& entry, const UserChange& change) {
     const auto [user, first] = users.try_emplace(entry.name, change);

@@ -78,24 +78,6 @@ class SecurityPlannersTest : public testing::Test {
   TokenIndex tokens_;
 };
 
-TEST_F(SecurityPlannersTest, OnlyANodeOfThePreviousReleaseBlocksTheRecords) {
-  write(protocol::RegisterBrokerRecord{.broker_id = 1});  // Apache Kafka
-  write(protocol::RegisterBrokerRecord{.broker_id = 2, .features = {{kMoldauFeature, 0, 1}}});
-  EXPECT_EQ(plan_acl().error().code, ErrorCode::kUnsupportedVersion);
-  EXPECT_TRUE(plan_user().error().message.starts_with("Broker 2 "));
-  EXPECT_FALSE(plan_create_token(view(), {}, {"User:a", 0}, random_));
-  write(protocol::RegisterBrokerRecord{.broker_id = 2,
-                                       .features = {{kMoldauFeature, 0, kMoldauVersionWithSecurity}}});
-  EXPECT_EQ(plan_acl()->records.size(), 1U);
-
-  write(protocol::RegisterControllerRecord{.controller_id = 7, .features = {{kMoldauFeature, 0, 1}}});
-  EXPECT_TRUE(plan_user().error().message.starts_with("Controller 7 "));
-  set_metadata_version(32);  // a former voter cannot be unregistered here
-  EXPECT_TRUE(plan_user());
-  options_.quorum = {BrokerId(7)};
-  EXPECT_FALSE(plan_user());
-}
-
 TEST_F(SecurityPlannersTest, EachKindOfRecordNeedsItsMetadataVersion) {
   const auto codes_at = [&](int16_t level) {
     set_metadata_version(level);

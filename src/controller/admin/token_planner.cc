@@ -92,7 +92,6 @@ Result<Plan<protocol::CreateDelegationTokenResponse>> plan_create_token(
   set_token_principals(response, plan.arena.keep(token.owner), plan.arena.keep(token.requester));
   response.error_code = static_cast<int16_t>(check_tokens_enabled(view));
   if (response.error_code != 0) return plan;
-  TRY(check_nodes_read_security_records(view));
 
   const TokenOptions& options = view.options.tokens;
   token.max_timestamp =

@@ -28,7 +28,6 @@ struct TokenCaller {
   WallMs now = 0;
 };
 
-// The error is that of check_nodes_read_security_records().
 Result<Plan<protocol::CreateDelegationTokenResponse>> plan_create_token(
     const ControllerView& view, const protocol::CreateDelegationTokenRequest& request,
     const TokenCaller& caller, RandomStream& random);

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -19,10 +19,10 @@ std::optional<BrokerId> node_without_opt_in(const ControllerView& view) {
   view.image.controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
     // A former voter that cannot be unregistered would block the key for ever.
     if (!can_unregister && !voters.empty() && std::ranges::find(voters, id) == voters.end()) return;
-    if (!has_safety_version(controller.features)) found = id;
+    if (!runs_moldau(controller.features)) found = id;
   });
   view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    if (!has_safety_version(broker.features)) found = id;
+    if (!runs_moldau(broker.features)) found = id;
   });
   return found;
 }
@@ -42,7 +42,7 @@ Status validate_quorum_opt_in(const ControllerView& view, ConfigResourceView res
         "the topic has its own quorum.required.acks.");
   if (const auto node = node_without_opt_in(view))
     return invalid_config(fmt::format(
-        "Node {} runs Apache Kafka or a release of Moldau without quorum.acks.opt.in. Upgrade it first, or "
+        "Node {} runs Apache Kafka, which lacks quorum.acks.opt.in. Replace it first, or "
         "unregister it if it is gone for good.",
         node->value));
   return {};

@@ -1,9 +1,9 @@
 #include "controller/damage/damage_reports.h"
+#include "metadata/peers.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "metadata/healing_version.h"
 
 namespace moldau {
 
@@ -37,7 +37,7 @@ bool DamageReports::is_damaged(const TopicPartition& which, BrokerId replica) co
 bool DamageReports::may_be_damaged(const ClusterImage& image, const TopicPartition& which,
                                    BrokerId replica) const {
   const bool has_reported = damaged_.contains(replica) && !awaited_.contains(replica);
-  return is_damaged(which, replica) || (!has_reported && has_healing_version(image, replica));
+  return is_damaged(which, replica) || (!has_reported && runs_moldau(image, replica));
 }
 
 std::vector<TopicPartition> DamageReports::with_damaged_leader(const ClusterImage& image) const {

@@ -183,18 +183,18 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           command, [&](const auto& request) { return plan_client_quotas(view, request); });
     case ApiKey::kCreateAcls:
       return plan_as<protocol::CreateAclsRequest>(command, [&](const auto& request) {
-        return plan_create_acls(view_with_voters(term, raft), request, term.acl_index(), term.random());
+        return plan_create_acls(view, request, term.acl_index(), term.random());
       });
     case ApiKey::kDeleteAcls:
       return plan_as<protocol::DeleteAclsRequest>(
           command, [&](const auto& request) { return plan_delete_acls(view, request, term.acl_index()); });
     case ApiKey::kAlterUserScramCredentials:
       return plan_as<protocol::AlterUserScramCredentialsRequest>(command, [&](const auto& request) {
-        return plan_scram_credentials(view_with_voters(term, raft), request);
+        return plan_scram_credentials(view, request);
       });
     case ApiKey::kCreateDelegationToken:
       return plan_as<protocol::CreateDelegationTokenRequest>(command, [&](const auto& request) {
-        return plan_create_token(view_with_voters(term, raft), request, token_caller(term, command),
+        return plan_create_token(view, request, token_caller(term, command),
                                  term.random());
       });
     case ApiKey::kRenewDelegationToken:
@@ -226,7 +226,12 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           command, [&](const auto& request) { return plan_assign_replicas_to_dirs(view, request); });
     case ApiKey::kControllerRegistration:
       return plan_as<protocol::ControllerRegistrationRequest>(
-          command, [&](const auto& request) { return plan_controller_registration(view.image, request); });
+          command, [&](const auto& request) {
+        auto plan = plan_controller_registration(view.image, request);
+        if (!plan)  // a node of an old release logs only the code
+          logger.limited(io::Level::kWarn, "controller", fmt::format("refused to register controller {}: {}", request.controller_id, plan.error().message));
+        return plan;
+      });
     case ApiKey::kUnregisterController:
       return plan_as<protocol::UnregisterControllerRequest>(command, [&](const auto& request) {
         return plan_unregister_controller(view, BrokerId(request.controller_id));

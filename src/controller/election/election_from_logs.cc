@@ -4,7 +4,7 @@
 #include "controller/configs/topic_configs.h"
 #include "controller/election/decision.h"
 #include "controller/state/log_end_reports.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -77,12 +77,12 @@ bool elect_from_logs(const ControllerView& view, PartitionChanges& changes, cons
   ElectionReports reports = collect_reports(view, {topic.id, index}, partition(), now);
   // Reports are not stored. The metadata must show a refuted member even if no leader is elected now.
   if (evict(changes, topic, index, reports, [](const ReplicaReport& r) { return r.refuted; })) {
-    if (partition().has_leader()) return true;  // beside an older broker, the selectors may have elected one
+    if (partition().has_leader()) return true;  // beside Kafka, the selectors may have elected one
     reports = collect_reports(view, {topic.id, index}, partition(), now);
   }
   const ElectionConsent consent = consent_of(view, topic, requested);
   const ElectionDecision decision = decide(reports, consent, now);
-  const bool settles = decision.elects() && elects_from_logs(view.image, partition());
+  const bool settles = decision.elects() && compares_logs(view.image, partition());
   const ReplicaList in_conflict =
       settles ? in_conflict_with(decision.best, partition(), reports) : ReplicaList();
   // A member that has another directory, or lacks committed records of the winner, must not win a later election.
@@ -112,7 +112,7 @@ void depose_on_conflict(const ControllerView& view, PartitionChanges& changes, c
                         PartitionId index) {
   const PartitionRegistration& p = *changes.find(topic, index);
   const ReplicaList reported = view.log_ends ? view.log_ends->conflicts({topic.id, index}) : ReplicaList();
-  if (reported.empty() || !settles_conflicts(view.image, p)) return;
+  if (reported.empty() || !has_moldau_rules(view.image, p)) return;
   reached<"a conflict deposes a leader">();
   PartitionTarget target = changes.target(topic, index, p);
   target.acceptable = [](BrokerId) { return false; };

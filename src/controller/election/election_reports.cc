@@ -80,13 +80,11 @@ ElectionReports collect_reports(const ControllerView& view, const TopicPartition
                           .first_report = view.log_ends ? view.log_ends->first_report(which) : std::nullopt,
                           .session_timeout = view.options.session_timeout,
                           .recovery_timeout = view.options.unclean_recovery_timeout};
-  const bool all_describe_logs = compares_logs(view.image, partition);
+  const bool compares_all = compares_logs(view.image, partition);
   for (const int32_t id : partition.replicas.raw()) {
     if (!view.image.broker(BrokerId(id)) && !partition.is_member(BrokerId(id))) continue;
     ReplicaReport r = report_of(view, topic, which, partition, BrokerId(id), now);
-    const bool is_compared = all_describe_logs || (partition.slack > 0 && r.member);
-    // An older broker reports only its log end, so the others' epochs and high watermarks must not count against it.
-    if (is_compared && !all_describe_logs && r.log) r.log = {.end = r.log->end, .status = r.log->status};
+    const bool is_compared = compares_all || (partition.slack > 0 && r.member);
     (is_compared ? reports.replicas : reports.not_compared).push_back(std::move(r));
   }
   compare_logs(reports);

@@ -100,7 +100,7 @@ Wish wish_of(const PartitionTarget& target) {
             {}};
   // Replicas that are being removed may have the best log.
   const bool awaits_logs = p.is_reassigning() && !p.has_leader() &&
-                           (is_isr_suspect(p) ? target.compares_logs() : target.elects_from_logs());
+                           target.compares_logs();
   if (!awaits_logs) complete_reassignment(target, wish);
   wish.elr = eligible_leaders(target, wish);
   return wish;
@@ -112,8 +112,7 @@ Elected next_leader(const PartitionTarget& target, const Wish& wish) {
       elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr, target.acceptable,
                               target.elr_enabled || p.isr.empty(), target.avoided()});
   const bool takes_over = p.has_leader() && wish.isr.contains(elected.leader);
-  const bool needs_logs = ((elected.unclean || is_isr_suspect(p)) && target.compares_logs()) ||
-                          (!takes_over && target.elects_from_logs());
+  const bool needs_logs = (!takes_over || elected.unclean) && target.compares_logs();
   return needs_logs || elected.leader == kNoBroker ? target.winner.value_or(Elected{}) : elected;
 }
 
@@ -122,7 +121,7 @@ void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionCh
   const Elected elected = next_leader(target, wish);
   if (elected.leader == p.leader) return;
   record.leader = elected.leader.value;
-  if (elected.leader == kNoBroker && target.elects_from_logs()) record.last_leader = p.leader.value;
+  if (elected.leader == kNoBroker && target.compares_logs()) record.last_leader = p.leader.value;
   const bool joins = elected.leader != kNoBroker && !elected.unclean && !wish.isr.contains(elected.leader);
   if (joins || wish.elr.contains(elected.leader)) {
     std::vector<int32_t> eligible = wish.elr.without(elected.leader).to_vector();
@@ -230,7 +229,7 @@ void put_return_to_no_slack(const PartitionTarget& target, const MetadataVersion
                        .elr_enabled = target.elr_enabled,
                        .quorum_size = target.quorum_size,
                        .min_isr = target.min_isr,
-                       .elects_from_logs = target.elects_from_logs,
+                       .compares_logs = target.compares_logs,
                        .damaged = target.damaged,
                        .may_be_damaged = target.may_be_damaged,
                        .unfit = target.unfit};

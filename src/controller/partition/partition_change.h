@@ -54,10 +54,9 @@ struct PartitionTarget {
   // Quorum acknowledgements; slack_change.h has the rules.
   std::optional<int8_t> slack = std::nullopt;    // the leader proposes it together with `isr`
   std::optional<Elected> winner = std::nullopt;  // of an election from log ends
-  // If so, an unclean election needs a `winner`. A function, because few changes need to know.
+  // If so, an election needs a `winner`, unless a replica takes over from a leader in the same ISR. A function, because few
+  // changes need to know.
   std::function<bool()> compares_logs = [] { return false; };
-  // If so, a clean election needs one too, unless a replica takes over from a leader in the same ISR.
-  std::function<bool()> elects_from_logs = [] { return false; };
   std::optional<ReplicaList> in_conflict = std::nullopt;
   std::optional<ReplicaList> may_truncate = std::nullopt;
   // See DamageReports.

@@ -10,8 +10,8 @@
 #include "controller/partition/replica_states.h"
 #include "controller/partition/slack_change.h"
 #include "controller/partition/unfit_replicas.h"
+#include "metadata/peers.h"
 #include "metadata/quorum_acks.h"
-#include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
@@ -89,18 +89,8 @@ bool has_left(const ControllerView& view, const PartitionRegistration& partition
 }
 
 bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition) {
-  int registered = 0;
-  for (const int32_t id : partition.replicas.raw()) {
-    const BrokerRegistration* broker = image.broker(BrokerId(id));
-    if (!broker) continue;
-    if (!has_safety_version(broker->features)) return false;
-    ++registered;
-  }
-  return registered > 1 && !is_planted(PlantedBug::kElectsWithoutLogEnds);
-}
-
-bool elects_from_logs(const ClusterImage& image, const PartitionRegistration& partition) {
-  return compares_logs(image, partition) && settles_conflicts(image, partition);
+  return has_several_registered(image, partition.replicas) && has_moldau_rules(image, partition) &&
+         !is_planted(PlantedBug::kElectsWithoutLogEnds);
 }
 
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,
@@ -152,7 +142,6 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
                          }};
   target.directory_of_new = [&image = view_.image](BrokerId id) { return default_directory(image, id); };
   target.compares_logs = [&image = view_.image, &partition] { return compares_logs(image, partition); };
-  target.elects_from_logs = [&image = view_.image, &partition] { return elects_from_logs(image, partition); };
   if (view_.damage) {
     target.damaged = [&view = view_, which = target.which](BrokerId id) {
       return view.damage->is_damaged(which, id);

@@ -63,11 +63,8 @@ Acceptable acceptable_leaders(const ClusterImage& image, const PartitionRegistra
 // operation might never end.
 bool has_left(const ControllerView& view, const PartitionRegistration& partition, BrokerId id);
 
-// Whether an unclean election of the partition compares its replicas' logs: it has several, and their brokers can report.
+// Whether the election of a partition without a leader compares its replicas' logs: it has several, and Moldau's rules.
 bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition);
-
-// Whether every election of the partition, once it has no leader, compares the logs.
-bool elects_from_logs(const ClusterImage& image, const PartitionRegistration& partition);
 
 // Why the state machines don't have this change; empty: they have.
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,

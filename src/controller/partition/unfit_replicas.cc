@@ -5,7 +5,7 @@
 #include "controller/configs/topic_configs.h"
 #include "controller/damage/damage_reports.h"
 #include "controller/state/demoted_brokers.h"
-#include "metadata/healing_version.h"
+#include "metadata/peers.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -29,9 +29,9 @@ bool is_fuller_than_isr(const ControllerView& view, const TopicImage& topic,
   if (!own || !BrokerSessions::is_full(*own)) return false;
   const auto with_space = std::ranges::count_if(partition.isr.raw(), [&](int32_t id) {
     const auto* disk = reported_disk(view, partition, BrokerId(id));
-    // Apache Kafka and older releases never report, but leave the ISR when their disk is full.
+    // Apache Kafka's brokers never report, but leave the ISR when their disk is full.
     return disk ? disk->usable_bytes / 2 >= disk->reserve_bytes
-                : !has_healing_version(view.image, BrokerId(id));
+                : !runs_moldau(view.image, BrokerId(id));
   });
   return with_space >= effective_min_isr(view.image, topic, partition, view.options);
 }

@@ -1,9 +1,9 @@
 // For tests: a controller without a log, driven by lines of text. Commands:
 //
 //   option KEY=VALUE…                 min (partitions), replication, delete, timeout (s), or a broker's configuration key
-//   option reports=true               brokers register as able to report their logs, except with `register ID kafka`
+//   option kafka=true                 nodes register as Apache Kafka's, as one does with `register ID kafka`
 //   brokers 1 2@rack…                 registered and unfenced
-//   register ID [rack=R] [incarnation=N] [dirs=N,N] [cluster=C] [levels=7-33] [own] [zk] [previous=clean]
+//   register ID [rack=R] [incarnation=N] [dirs=N,N] [cluster=C] [levels=7-33] [own] [release=8] [zk] [previous=clean]
 //   heartbeat ID [fence] [shutdown] [behind] [offset=N] [epoch=N] [offline=N,N] [cordoned=N]
 //             [log_end=N] [committed=N] [epochs=EPOCH,START,…] [leader_epoch=N]   (a report for each partition without leader)
 //   wait SECONDS [unwatched]          then sessions that ran out are fenced one by one
@@ -31,7 +31,6 @@
 #include "controller/testdata/partition_commands.h"
 
 #include "controller/topic_planner.h"
-#include "metadata/safety_version.h"
 #include "protocol/metadata/config_record.h"
 #include "protocol/metadata/feature_level_record.h"
 
@@ -94,8 +93,7 @@ class Scenario : public PartitionCommands {
  private:
   int16_t first_level_;  // metadata.version
 
-  bool all_report_ = false;
-  bool all_settle_conflicts_ = false;
+  bool all_are_kafka_ = false;
 
   // ---- commands
 
@@ -116,10 +114,8 @@ class Scenario : public PartitionCommands {
         options_.default_partitions = std::stoi(v);
       else if (key == "replication")
         options_.default_replication_factor = static_cast<int16_t>(std::stoi(v));
-      else if (key == "reports")
-        all_report_ = v == "true";
-      else if (key == "conflicts")
-        all_settle_conflicts_ = v == "true";
+      else if (key == "kafka")
+        all_are_kafka_ = v == "true";
       else if (key == "delete")
         options_.delete_topic_enable = v == "true";
       else
@@ -147,6 +143,12 @@ class Scenario : public PartitionCommands {
     }
     out_.str("");
   }
+  // Without a line or an offset in the story.
+  void register_own_controller() {
+    if (all_are_kafka_ || image().controllers().size() > 0) return;
+    const RecordBuffer records = plan_own_registration(image(), options_);
+    if (records.size() > 0) ASSERT(replay_.replay(records[0], {next_ - 1, LeaderEpoch(1), 0}));
+  }
   Status register_broker() {
     protocol::BrokerRegistrationRequest request;
     request.broker_id = id();
@@ -161,10 +163,9 @@ class Scenario : public PartitionCommands {
     else if (*levels != "none")
       request.features = {{"metadata.version", static_cast<int16_t>(numbers(*levels, '-')[0]),
                            static_cast<int16_t>(numbers(*levels, '-')[1])}};
-    if (has("own")) request.features.push_back({"moldau.version", 0, 1});
-    if (all_report_ && !has("kafka"))
-      request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithSafety});
-    if (all_settle_conflicts_) request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithConflicts});
+    if (has("own") || !(all_are_kafka_ || has("kafka")))
+      request.features.push_back({kMoldauFeature, 0, static_cast<int16_t>(number("release", kThisReleaseLevel))});
+    register_own_controller();
     const auto rack = value("rack");
     request.rack = std::nullopt;
     if (rack) request.rack = *rack;
@@ -326,7 +327,8 @@ class Scenario : public PartitionCommands {
       return apply_plan(*plan);
     }
     protocol::ControllerRegistrationRequest request{.controller_id = id(), .incarnation_id = Uuid{77, 1}};
-    if (all_settle_conflicts_) request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithConflicts});
+    if (!all_are_kafka_ && !has("kafka"))
+      request.features.push_back({kMoldauFeature, 0, static_cast<int16_t>(number("release", kThisReleaseLevel))});
     auto plan = plan_controller_registration(image(), request);
     if (!plan) return print_error(plan.error());
     apply_plan(*plan);

@@ -7,7 +7,7 @@
 #include "config/tier/skipped_offsets.h"
 #include "config/value.h"
 #include "metadata/backup/lost_tiering.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "metadata/topic_traits.h"
 
 namespace moldau {
@@ -57,15 +57,6 @@ class TieredSettings {
   config::BrokerValues defaults_;
 };
 
-Status check_release_tiers(std::string_view role, BrokerId id, const FeatureRanges& features) {
-  const auto own = features.find(kMoldauFeature);
-  if (own == features.end() || own->second.max_level >= kMoldauVersionWithTiering) return {};
-  return invalid_config(
-      fmt::format("{} {} runs a release of Moldau without tiered storage. Upgrade it first, or unregister it "
-                  "if it is gone for good.",
-                  role, id.value));
-}
-
 Status check_cluster_tiers(const ClusterImage& image, const ControllerOptions& options) {
   const auto own = config::broker_value(*config::find_broker_key("remote.log.storage.system.enable"),
                                         {options.broker_configs});
@@ -74,8 +65,7 @@ Status check_cluster_tiers(const ClusterImage& image, const ControllerOptions& o
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     const bool has_store = broker.features.contains(kTieredStoreFeature);
     enabled = enabled || has_store;
-    if (ready) ready = check_release_tiers("Broker", id, broker.features);
-    if (ready && !has_store && broker.features.contains(kMoldauFeature))
+    if (ready && !has_store && runs_moldau(broker.features))
       ready =
           invalid_config(fmt::format("Broker {} has no tiered storage. Configure its store and restart it, "
                                      "or unregister it if it is gone for good.",
@@ -85,12 +75,6 @@ Status check_cluster_tiers(const ClusterImage& image, const ControllerOptions& o
     return invalid_config(
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log "
         "storage.");
-  image.controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
-    // Where a former voter cannot be unregistered, it would block tiering for ever.
-    const bool counts = image.metadata_version().controller_unregistration ||
-                        std::ranges::find(options.quorum, id) != options.quorum.end();
-    if (ready && counts) ready = check_release_tiers("Controller", id, controller.features);
-  });
   return ready;
 }
 
@@ -101,11 +85,10 @@ Status check_skipped_offsets(std::string_view topic, const TopicConfigs& configs
   TRY(config::SkippedOffsets::parse(given->second));
   Status ready;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    if (!has_conflicts_version(broker.features))
+    if (!runs_moldau(broker.features))
       ready =
-          invalid_config(fmt::format("Broker {} runs Apache Kafka or a release of Moldau without {}. Upgrade "
-                                     "it first, or unregister it if it is gone for good.",
-                                     id.value, config::kRemoteSkippedOffsets));
+          invalid_config(fmt::format("Broker {} runs Apache Kafka, which lacks {}. Replace it first, or unregister it if it is gone for good.",
+id.value, config::kRemoteSkippedOffsets));
   });
   return ready;
 }

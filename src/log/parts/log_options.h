@@ -45,8 +45,6 @@ struct LogOptions {
   int64_t remote_copy_lag_ms = 0;         // remote.copy.lag.ms; -1: local.retention.ms
   int64_t remote_copy_lag_bytes = -1;     // remote.copy.lag.bytes; -1: local.retention.bytes
   bool cleanup_paused = false;            // log.cleanup.paused
-  bool lists_header_sums =
-      true;  // in the manifest; false until all brokers have that level of moldau.version
 
   bool may_be_remote() const { return tiering >= Tiering::kTurnedOff; }
   bool tiered() const { return tiering >= Tiering::kReadOnly; }

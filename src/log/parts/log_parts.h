@@ -40,9 +40,7 @@ struct LogParts {
       : files(std::move(directory)),
         options(settings),
         segments(files, damage, jitter_seed),
-        manifest(std::make_shared<ManifestFile>(files.disk(), files.directory(), scope)) {
-    manifest->allow_header_sums(options.lists_header_sums);
-  }
+        manifest(std::make_shared<ManifestFile>(files.disk(), files.directory(), scope)) {}
   LogParts(const LogParts&) = delete;
   LogParts& operator=(const LogParts&) = delete;
 

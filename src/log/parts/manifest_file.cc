@@ -76,8 +76,6 @@ io::IoStatus ManifestFile::apply(const ManifestEdit& edit, ManifestWrite how, io
   const LogManifest before = manifest;
   edit(manifest);
   manifest.unlist_deleted();
-  if (!allows_header_sums_)
-    for (ListedSegment& segment : manifest.segments) segment.header_sum.reset();
   if (scope_ == ManifestScope::kOnlyDamage) manifest = {.state = {.damage = manifest.state.damage}};
   if (manifest == before && !unwritten_) return {};
 

@@ -50,7 +50,6 @@ class ManifestFile {
   io::IoStatus apply(const ManifestEdit& edit, ManifestWrite how = ManifestWrite::kSynced,
                      io::SyncGroup* shared = nullptr);
   io::IoStatus move_mark(io::SyncGroup& shared);
-  void allow_header_sums(bool allowed) { allows_header_sums_ = allowed; }
   // No restart finds a lower one in the manifest.
   Offset log_start() const { return Offset(log_start_); }
 
@@ -71,7 +70,6 @@ class ManifestFile {
   std::string directory_;
   const ManifestScope scope_;
   std::atomic<int64_t> log_start_{0};
-  std::atomic<bool> allows_header_sums_{true};
   std::atomic<uint64_t> states_taken_{0};
   std::mutex mutex_;  // held during disk calls, so no lane takes it
   uint64_t state_applied_ = 0;

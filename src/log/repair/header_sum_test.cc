@@ -98,19 +98,5 @@ TEST(HeaderSumTest, ARaisedOffsetBeforeDamageDoesNotEndAnUnflushedLog) {
   EXPECT_EQ(h.log->log_end(), h.batches[35].base);
 }
 
-TEST(HeaderSumTest, NoSumIsStoredWhileABrokerLacksTheLevel) {
-  test::Fixture f;
-  f.options.lists_header_sums = false;
-  ASSERT_TRUE(f.open(Offset(0), true) && f.append({}) && f.log->roll(f.now) && f.flush());
-  const auto has_sum = [&] {
-    return f.log->parts().manifest->content().segments.front().header_sum.has_value();
-  };
-  EXPECT_FALSE(has_sum());
-  f.options.lists_header_sums = true;
-  f.log->update_options(f.options);
-  ASSERT_TRUE(f.append({}) && f.flush());
-  EXPECT_TRUE(has_sum());
-}
-
 }  // namespace
 }  // namespace moldau

@@ -10,8 +10,8 @@
 #include "base/history_number.h"
 #include "metadata/backup/cleanup_pause.h"
 #include "metadata/defaults.h"
+#include "metadata/peers.h"
 #include "metadata/replay/image_replay.h"
-#include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -326,15 +326,10 @@ class ImageRecovery {
     p.directories = DirectoryList(directories);
   }
 
-  // The controller's condition for an election from reported logs.
+  // The controller's condition for an election from reported logs, once it has registered itself.
   bool brokers_report_logs(const ReplicaList& replicas) const {
-    int registered = 0;
-    for (const int32_t id : replicas.raw())
-      if (const BrokerRegistration* broker = replay_.image().broker(BrokerId(id))) {
-        if (!has_safety_version(broker->features)) return false;
-        ++registered;
-      }
-    return registered > 1;
+    return version_.controller_registration && has_several_registered(replay_.image(), replicas) &&
+           all_registered_run_moldau(replay_.image(), replicas);
   }
 
   // A node may have run after an earlier recovery from the same source, and led without appending.

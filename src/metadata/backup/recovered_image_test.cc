@@ -17,7 +17,7 @@ class RecoveredImageTest : public testing::Test {
   RecoveredImageTest() {
     const RecordBuffer bootstrap = default_bootstrap_records();
     for (size_t i = 0; i < bootstrap.size(); ++i) replay(bootstrap[i]);
-    for (const int32_t id : {1, 2}) register_broker(id, 4);
+    for (const int32_t id : {1, 2}) register_broker(id, kMoldauFeature);
     write(protocol::TopicRecord{.name = "orders", .topic_id = kOrders});
     write(PartitionRegistration{
         .replicas = {1, 2}, .isr = {1}, .leader = BrokerId(1), .leader_epoch = LeaderEpoch(5)}
@@ -35,9 +35,9 @@ class RecoveredImageTest : public testing::Test {
     records.add(record, 0);
     replay(records[0]);
   }
-  void register_broker(int32_t id, int16_t moldau_version) {
+  void register_broker(int32_t id, std::string_view feature) {
     write(protocol::RegisterBrokerRecord{
-        .broker_id = id, .features = {{kMoldauFeature, 0, moldau_version}}, .fenced = false});
+        .broker_id = id, .features = {{feature, 0, 1}}, .fenced = false});
   }
   void has_log(size_t node, int32_t epoch, int64_t end, Uuid topic = kOrders, int32_t index = 0) {
     nodes_[node - 1].logs.push_back(
@@ -89,7 +89,7 @@ TEST_F(RecoveredImageTest, TurnsUncleanElectionsOffEverywhere) {
 }
 
 TEST_F(RecoveredImageTest, ChoosesTheBestLogIfABrokerCannotReport) {
-  register_broker(1, 0);
+  register_broker(1, kKraftFeature);
   has_log(1, 5, 30);
   has_log(2, 6, 20);
   EXPECT_EQ(partition().isr, ReplicaList{2});

@@ -1,5 +1,6 @@
 #include "metadata/replay/record_applier.h"
 
+#include "metadata/peers.h"
 #include "metadata/quorum_acks.h"
 
 namespace moldau {
@@ -21,7 +22,7 @@ std::optional<bool> as_change(int8_t value) {
 bool has_kafka_controller(const ClusterImage& image) {
   bool found = false;
   image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
-    found |= !controller.features.contains(kMoldauFeature);
+    found |= !runs_moldau(controller.features);
   });
   return found;
 }

@@ -1,12 +1,14 @@
 #include "registry/avro/times.h"
-#include "registry/codec/time_scanner.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/time/civil_time.h>
 #include <fmt/format.h>
 
+#include "base/time_text.h"
+
 namespace moldau::registry::avro {
 namespace {
+
+constexpr int64_t kSecondsPerDay = 86'400;
 
 int64_t ticks_per_second(const Type& type) {
   int64_t ticks = 1;
@@ -14,17 +16,10 @@ int64_t ticks_per_second(const Type& type) {
   return ticks;
 }
 
-__int128 scan_time(const Type& type, TimeScanner& in) {
-  if (type.logical == Logical::kDate) return in.days();
-  __int128 seconds = 0;
-  if (type.logical != Logical::kTime) {
-    seconds = in.days() * kSecondsPerDay;
-    in.expect('T');
-  }
-  seconds += in.seconds_of_day();
-  const int64_t fraction = in.fraction(type.scale);
-  if (type.logical == Logical::kTimestamp) seconds -= in.zone_offset();
-  return seconds * ticks_per_second(type) + fraction;
+std::string_view format_of(Logical logical) {
+  if (logical == Logical::kDate) return "%E4Y-%m-%d";
+  if (logical == Logical::kTime) return "%H:%M:%E*S";
+  return logical == Logical::kTimestamp ? kRfc3339 : "%E4Y-%m-%dT%H:%M:%E*S";
 }
 
 }  // namespace
@@ -35,7 +30,7 @@ std::optional<std::string> format_time(const Type& type, int64_t value) {
   const int64_t fraction = (value % ticks + ticks) % ticks;
   const int64_t seconds =
       type.logical == Logical::kDate ? value * kSecondsPerDay : value / ticks - (value % ticks < 0 ? 1 : 0);
-  const absl::CivilSecond at = kEpoch + seconds;
+  const absl::CivilSecond at = absl::CivilSecond(1970) + seconds;
   if (at.year() < 0 || at.year() > 9999) return std::nullopt;
   std::string date = fmt::format("{:04}-{:02}-{:02}", at.year(), at.month(), at.day());
   if (type.logical == Logical::kDate) return date;
@@ -48,10 +43,12 @@ std::optional<std::string> format_time(const Type& type, int64_t value) {
 
 std::optional<int64_t> parse_time(const Type& type, std::string_view text) {
   if (type.logical == Logical::kNone) return std::nullopt;
-  TimeScanner in(text);
-  const __int128 value = scan_time(type, in);
-  if (!in.complete() || value < INT64_MIN || value > INT64_MAX) return std::nullopt;
-  return static_cast<int64_t>(value);
+  const auto time = parse_time_as(format_of(type.logical), text);
+  if (!time || (type.logical == Logical::kTime && *time >= absl::Hours(24))) return std::nullopt;
+  const absl::Duration tick = type.logical == Logical::kDate ? absl::Hours(24) : absl::Seconds(1) / ticks_per_second(type);
+  absl::Duration rest;  // also what an overflow leaves
+  const int64_t value = absl::IDivDuration(*time, tick, &rest);
+  return rest == absl::ZeroDuration() ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace moldau::registry::avro

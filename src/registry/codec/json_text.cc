@@ -13,14 +13,6 @@
 namespace moldau::registry {
 namespace {
 
-// `007`, `.5` and `1.`, which json::parse() accepts.
-bool is_lenient_number(std::string_view word) {
-  if (word.starts_with('-')) word.remove_prefix(1);
-  const auto digit_at = [&](size_t at) { return at < word.size() && absl::ascii_isdigit(word[at]); };
-  const size_t point = word.find('.');
-  return (word.starts_with('0') && digit_at(1)) || point == 0 || (point != word.npos && !digit_at(point + 1));
-}
-
 bool is_plain_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c >= ' ' && c < 0x7f && c != '\\'; });
 }
@@ -58,8 +50,6 @@ Result<JsonDocument> compact_json(std::string_view text) {
           static_cast<size_t>(std::ranges::count(token, '\\') + std::ranges::count(token, '"'))));
     if (first == '"')
       document.compact += with_fewest_escapes(token);
-    else if (is_lenient_number(token))
-      return invalid_request("not JSON: " + quote(token));
     else if (!absl::ascii_isspace(first))
       document.compact += token;
   }

@@ -19,7 +19,7 @@ struct JsonDocument {
 
 // Leaves `value` null, and does not check the structure.
 Result<JsonDocument> compact_json(std::string_view text);
-// Stricter than json::parse(): the text must be UTF-8, and its numbers standard.
+// Stricter than json::parse(): the text must be UTF-8.
 Result<JsonDocument> read_json(std::string_view text, size_t max_depth = json::kMaxDepth);
 // Also rejects a repeated name in an object, because readers disagree on its value.
 Result<JsonDocument> read_json_to_encode(std::string_view text);

@@ -1,14 +1,13 @@
 #include "registry/protobuf/special_texts.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
-#include "registry/codec/json_numbers.h"
-#include "registry/codec/time_scanner.h"
+#include "base/time_text.h"
 
 namespace moldau::registry::proto {
 namespace {
 
-constexpr int kNanoDigits = 9;
 constexpr int64_t kMaxNanos = 999'999'999, kMaxDurationSeconds = 315'576'000'000;
 
 std::string fraction_text(int64_t nanos) {
@@ -18,23 +17,26 @@ std::string fraction_text(int64_t nanos) {
   return text;
 }
 
+// `whole`: the seconds of `time`. Empty if the rest is finer than a nanosecond.
+std::optional<Seconds> split_seconds(absl::Duration time, absl::Duration whole) {
+  absl::Duration rest;
+  const Seconds split{absl::ToInt64Seconds(whole), absl::IDivDuration(time - whole, absl::Nanoseconds(1), &rest)};
+  return rest == absl::ZeroDuration() ? std::optional(split) : std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> format_timestamp(Seconds time) {
-  const absl::CivilSecond at = kEpoch + time.whole;
+  const absl::CivilSecond at = absl::CivilSecond(1970) + time.whole;
   if (at.year() < 1 || at.year() > 9999 || time.nanos < 0 || time.nanos > kMaxNanos) return std::nullopt;
   return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}{}Z", at.year(), at.month(), at.day(), at.hour(),
                      at.minute(), at.second(), fraction_text(time.nanos));
 }
 
 std::optional<Seconds> parse_timestamp(std::string_view text) {
-  TimeScanner in(text);
-  Seconds time{in.days() * kSecondsPerDay};
-  in.expect('T');
-  time.whole += in.seconds_of_day();
-  time.nanos = in.fraction(kNanoDigits);
-  time.whole -= in.zone_offset();
-  return in.complete() && format_timestamp(time) ? std::optional(time) : std::nullopt;
+  const auto since = parse_time_as(kRfc3339, text);
+  const auto time = since ? split_seconds(*since, absl::Floor(*since, absl::Seconds(1))) : std::nullopt;
+  return time && format_timestamp(*time) ? time : std::nullopt;
 }
 
 std::optional<std::string> format_duration(Seconds time) {
@@ -46,12 +48,12 @@ std::optional<std::string> format_duration(Seconds time) {
 }
 
 std::optional<Seconds> parse_duration(std::string_view text) {
-  const std::string digits(text.substr(0, text.find_first_of(".s")));
-  const auto whole = number_from_text<int64_t>(digits);
-  TimeScanner in(text.substr(digits.size()));
-  const Seconds time{whole.value_or(0), in.fraction(kNanoDigits) * (text.starts_with('-') ? -1 : 1)};
-  in.expect('s');
-  return whole && in.complete() && format_duration(time) ? std::optional(time) : std::nullopt;
+  absl::Duration length;
+  if (!text.ends_with('s') || text.find_first_not_of("-.0123456789") != text.size() - 1 ||
+      !absl::ParseDuration(std::string(text), &length))
+    return std::nullopt;
+  const auto time = split_seconds(length, absl::Trunc(length, absl::Seconds(1)));
+  return time && format_duration(*time) ? time : std::nullopt;
 }
 
 std::optional<std::string> format_mask_path(std::string_view path) {

@@ -10,7 +10,7 @@
 #include "base/history_number.h"
 #include "metadata/conflicts/advice.h"
 #include "metadata/defaults.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -34,17 +34,16 @@ bool lists_partition(const ClusterDelta& delta, const TopicPartition& id) {
   return change != delta.topics.end() && change->second.partitions.contains(id.partition);
 }
 
-// Whether settles_conflicts() or LogOptions::lists_header_sums may have changed for some partition.
-bool changes_a_release(const ClusterDelta& delta, const ClusterImage& after) {
-  const auto level_of = [](const auto* node) {
-    return node ? moldau_version_of(node->features) : kMoldauVersionWithHeaderSums;
-  };
-  return std::ranges::any_of(
+// Whether has_moldau_rules() may have changed for some partition.
+bool changes_the_rules(const ClusterDelta& delta, const ClusterImage& after) {
+  const auto is_kafka = [](const auto* node) { return node && !runs_moldau(node->features); };
+  return delta.features.contains(std::string(kQuorumAcksFeature)) ||
+         std::ranges::any_of(
              delta.brokers,
-             [&](BrokerId id) { return level_of(delta.before->broker(id)) != level_of(after.broker(id)); }) ||
+             [&](BrokerId id) { return is_kafka(delta.before->broker(id)) != is_kafka(after.broker(id)); }) ||
          std::ranges::any_of(delta.controllers, [&](BrokerId id) {
            return delta.before->controllers().size() == 0 || after.controllers().size() == 0 ||
-                  level_of(delta.before->controllers().find(id)) != level_of(after.controllers().find(id));
+                  is_kafka(delta.before->controllers().find(id)) != is_kafka(after.controllers().find(id));
          });
 }
 
@@ -292,7 +291,7 @@ void Assignment::set_deleted_aside(Step& step, const LogName& name, std::unique_
 void Assignment::update_changed(Step& step) {
   const ClusterDelta& delta = *running_->delta;
   const ClusterImage& image = replicas_.image();
-  bool all = changes_a_release(delta, image);
+  bool all = changes_the_rules(delta, image);
   std::set<Uuid> topics;
   for (const ConfigResource& resource : delta.configs) {
     if (bears_on_brokers(resource)) all = true;  // the broker's own configuration is behind every topic's
@@ -324,7 +323,7 @@ void Assignment::add_new(Step& step) {
       add({topic_id, index});
     });
   };
-  if (opener_.is_starting() || changes_a_release(delta, replicas_.image())) {
+  if (opener_.is_starting() || changes_the_rules(delta, replicas_.image())) {
     replicas_.image().topics().for_each(add_topic);
   } else {
     delta.each_topic(TopicChange::Kind::kCreated, [&](const Uuid& id, const TopicChange&) {

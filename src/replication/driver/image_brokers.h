@@ -1,6 +1,6 @@
 // ImageBrokers: the other brokers as a lane's image has them.
 #pragma once
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "ports/images.h"
 #include "replication/broker_view.h"
 
@@ -14,7 +14,7 @@ class ImageBrokers final : public BrokerView {
     const BrokerRegistration* broker = images_.current(lane_).broker(id);
     if (!broker) return std::nullopt;
     return BrokerStanding{broker->epoch, broker->fenced, broker->in_controlled_shutdown,
-                          broker->rack.value_or(""), has_safety_version(broker->features)};
+                          broker->rack.value_or(""), runs_moldau(broker->features)};
   }
 
  private:

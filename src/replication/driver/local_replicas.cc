@@ -1,8 +1,8 @@
+#include "metadata/peers.h"
 #include "replication/driver/local_replicas.h"
 
 #include <utility>
 
-#include "metadata/safety_version.h"
 
 namespace moldau {
 
@@ -25,10 +25,7 @@ bool LocalReplicas::depends_on_absent_disk(const TopicPartition& id) const {
 }
 
 const TopicOptions& LocalReplicas::options_of(const std::string& topic) {
-  if (!last_options_ || last_options_->first != topic) {
-    last_options_.emplace(topic, parts_.options_of(*image_, topic));
-    last_options_->second.log.lists_header_sums = all_brokers_have(*image_, kMoldauVersionWithHeaderSums);
-  }
+  if (!last_options_ || last_options_->first != topic) last_options_.emplace(topic, parts_.options_of(*image_, topic));
   return last_options_->second;
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/simulation_hooks.h"
 #include "metadata/conflicts/advice.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -89,7 +89,7 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
     verdicts_[id] = parts_.verdicts.judge(id, new_log(id, batch), {.name_reused = was_deleted});
   }
   const auto verdict = verdicts_.find(id);
-  // A node of an older release that registers later must not end the wait.
+  // A node of Kafka that registers later must not end the wait.
   const bool may_wait = replicas_.table().state(id) == LogState::kMissing ||
                         keeps_missing_logs_offline(replicas_.image(), *partition);
   facts.missing = verdict != verdicts_.end() && verdict->second.missing && may_wait;
@@ -138,7 +138,7 @@ bool LogOpener::refuses_duplicates(const TopicPartition& id) {
   const PartitionRegistration* partition = replicas_.assigned(id);
   if (!partition || found_.current.count(name_of(id)) < 2) return false;
   if (own_log(id, name_of(id)) && partition->replicas.size() > 1 &&
-      settles_conflicts(replicas_.image(), *partition))
+      has_moldau_rules(replicas_.image(), *partition))
     return false;
   std::vector<size_t> roots;
   std::vector<std::string> paths;

@@ -6,7 +6,7 @@
 
 #include "base/planted_bug.h"
 #include "metadata/backup/topic_restore.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -49,7 +49,7 @@ std::vector<BrokerId> replicas_that_cannot_join(const ClusterImage& image,
 
 ConflictStanding standing_of(const ClusterImage& image, const PartitionRegistration& partition,
                              BrokerId self) {
-  if (!settles_conflicts(image, partition)) return ConflictStanding::kUnsupported;
+  if (!has_moldau_rules(image, partition)) return ConflictStanding::kUnsupported;
   if (partition.may_truncate.contains(self)) return ConflictStanding::kMayTruncate;
   return partition.in_conflict.contains(self) ? ConflictStanding::kInConflict : ConflictStanding::kDefends;
 }

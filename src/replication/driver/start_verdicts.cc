@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "metadata/conflicts/advice.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -22,25 +22,12 @@ BrokerEpoch epoch_of_clean_stop(const DataDirectories& directories) {
   return BrokerEpoch(epoch.value_or(-1));
 }
 
-bool all_nodes_compare_logs(const ClusterImage& image, const PartitionRegistration& partition) {
-  const ReplicaList registered =
-      partition.replicas.where([&](int32_t id) { return image.broker(BrokerId(id)) != nullptr; });
-  bool all = registered.size() > 1 && std::ranges::all_of(registered.raw(), [&](int32_t id) {
-               return has_safety_version(image, BrokerId(id));
-             });
-  image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
-    all = all && has_safety_version(controller.features);
-  });
-  return all;
-}
-
 ReplicaStanding standing_at_start(const ClusterImage& image, const PartitionRegistration& partition,
                                   BrokerId self) {
   return {.replicated = partition.replicas.size() > 1,
           .counted = partition.is_clean_member(self),
-          .has_slack = partition.slack > 0,
-          .compares_logs = all_nodes_compare_logs(image, partition),
-          .settles_conflicts = settles_conflicts(image, partition)};
+          .has_peers = has_several_registered(image, partition.replicas),
+          .has_moldau_rules = has_moldau_rules(image, partition)};
 }
 
 // For a log that was found outside the directory that the metadata names. If it was moved there by hand, it has the partition's

@@ -1,7 +1,7 @@
 #include "replication/logs/shared_syncs.h"
 
 #include "log/sync/directory_syncs.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 
@@ -17,7 +17,7 @@ std::shared_ptr<DirectorySyncs> SharedSyncs::of(std::string_view root) const {
 }
 
 void SharedSyncs::apply(const ClusterImage& image) const {
-  const bool allowed = all_brokers_have(image, kMoldauVersionWithJournal);
+  const bool allowed = all_brokers_run_moldau(image);
   for (const auto& [root, syncs] : by_root_) syncs->journal().set_allowed(allowed);
 }
 

@@ -163,7 +163,7 @@ void write_counts(PrometheusText& out, const Scrape& scrape, const BrokerSample&
   uint64_t forced = 0;
   for (const LaneSample& lane : sample.lanes) forced += lane.forced_truncations;
   out.counter("moldau_forced_truncations_total",
-              "truncations of committed records beside Apache Kafka or an older release", forced);
+              "truncations of committed records beside Apache Kafka", forced);
   out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "log directories that failed",
             static_cast<int64_t>(sample.offline_directories));
   out.gauge("kafka_controller_kafkacontroller_offlinepartitionscount",

@@ -13,7 +13,7 @@ namespace moldau {
 struct RepairSource {
   BrokerId id;
   bool reachable = true;
-  bool serves_repairs = true;  // false: Apache Kafka or an older release, which gets a consumer's fetch
+  bool serves_repairs = true;  // false: Apache Kafka, which gets a consumer's fetch
   bool in_sync = true;         // in the ISR or the ELR
   bool coordinated = true;     // its compaction and this replica's wait for each other
   bool both_in_sync = true;    // no unclean election separates their committed records

@@ -42,7 +42,7 @@ void CoordinatedCompaction::begin_epoch(BrokerId leader) {
 
 bool CoordinatedCompaction::is_uncoordinated(BrokerId id) const {
   const auto broker = host_.brokers->standing(id);
-  return broker && !broker->has_safety_version;
+  return broker && !broker->runs_moldau;
 }
 
 bool CoordinatedCompaction::on_fetch(const Log& log, BrokerId follower, const ports::FetchPart& part) {
@@ -61,7 +61,7 @@ Offset CoordinatedCompaction::bound(const Log& log) const {
 Offset CoordinatedCompaction::report(const Log& log) const {
   if (!log.options().cleanup_compact) return Offset(-1);
   const auto leader = host_.brokers->standing(leader_);
-  return leader && leader->has_safety_version ? cleaned_offset_of(log) : Offset(-1);
+  return leader && leader->runs_moldau ? cleaned_offset_of(log) : Offset(-1);
 }
 
 bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches, const OffsetAndEpoch& leader) {

@@ -23,14 +23,12 @@ bool is_proven_whole(const ReplicaEvidence& e) {
 
 // For a replica that is not proven whole. `has_lost`: records, or its whole log.
 bool must_report(const ReplicaEvidence& e, bool has_lost, const ReplicaStanding& standing) {
-  // The metadata keeps the id of an absent directory, so that the controller knows to wait for it. No such replica is elected,
-  // but an older controller would count its log end.
-  if (e.directory_gone && !e.partial_copy)
-    return !e.log_end && standing.has_slack && standing.counted && !standing.settles_conflicts;
-  if (!standing.replicated) return has_lost && !e.log_end && standing.settles_conflicts;
-  if (!has_lost) return !e.log_end && standing.counted && (standing.has_slack || standing.compares_logs);
+  // The metadata keeps the id of an absent directory, so that the controller knows to wait for it. No such replica is elected.
+  if (e.directory_gone && !e.partial_copy) return false;
+  if (!standing.replicated) return has_lost && !e.log_end && standing.has_moldau_rules;
+  if (!has_lost) return !e.log_end && standing.counted && standing.compares_logs();
   // Where logs are not compared, a last leader that lacks only unflushed records is still the best guess.
-  return standing.compares_logs || !e.log_end || e.partial_copy || e.recovery_point > e.log_end ||
+  return standing.compares_logs() || !e.log_end || e.partial_copy || e.recovery_point > e.log_end ||
          e.stored >= LogStatus::kShort;
 }
 

@@ -43,9 +43,10 @@ struct ReplicaEvidence {
 struct ReplicaStanding {
   bool replicated = false;
   bool counted = false;  // it is in the ISR or the ELR
-  bool has_slack = false;
-  bool compares_logs = false;  // unclean elections do
-  bool settles_conflicts = false;
+  bool has_peers = false;  // another replica's broker is registered
+  bool has_moldau_rules = false;
+
+  bool compares_logs() const { return has_peers && has_moldau_rules; }
 };
 
 struct ReplicaVerdict {

@@ -10,7 +10,7 @@ namespace {
 
 using enum LogStatus;
 
-constexpr ReplicaStanding kUsualStanding{true, true, false, true, true};
+constexpr ReplicaStanding kUsualStanding{true, true, true, true};
 
 // Every combination, with offsets below, at and above the log end 5.
 std::vector<ReplicaEvidence> all_evidence() {
@@ -65,19 +65,19 @@ bool is_reported_rightly(const ReplicaEvidence& e, const ReplicaStanding& standi
   const ReplicaVerdict verdict = judge_replica(e, standing);
   if (verdict.must_report) {
     const bool is_only_copy = !standing.replicated && e.log_end;  // it goes on, however short
-    const bool is_awaited = e.directory_gone && !e.partial_copy && standing.settles_conflicts;
+    const bool is_awaited = e.directory_gone && !e.partial_copy;
     return verdict.status >= kShort && !is_only_copy && !is_awaited;
   }
-  const bool could_be_elected_wrongly = (shows_loss(e) && standing.replicated && standing.compares_logs) ||
-                                        (verdict.missing && standing.settles_conflicts);
+  const bool could_be_elected_wrongly = (shows_loss(e) && standing.replicated && standing.compares_logs()) ||
+                                        (verdict.missing && standing.has_moldau_rules);
   return !could_be_elected_wrongly || e.directory_gone;
 }
 
 TEST(ReplicaVerdict, NoReplicaThatHasLostRecordsStaysElectable) {
   for (const ReplicaEvidence& e : all_evidence())
-    for (unsigned bits = 0; bits < 32; ++bits) {
+    for (unsigned bits = 0; bits < 16; ++bits) {
       const auto bit = [&](unsigned n) { return (bits >> n & 1U) != 0; };
-      ASSERT_TRUE(is_reported_rightly(e, {bit(0), bit(1), bit(2), bit(3), bit(4)})) << bits;
+      ASSERT_TRUE(is_reported_rightly(e, {bit(0), bit(1), bit(2), bit(3)})) << bits;
     }
 }
 

@@ -1,8 +1,8 @@
+#include "metadata/peers.h"
 #include "server/probe/empty_disk.h"
 
 #include <fmt/format.h>
 
-#include "metadata/safety_version.h"
 
 namespace moldau::server {
 

@@ -15,20 +15,6 @@
 
 namespace moldau::server {
 
-namespace {
-
-// Releases without tiered storage refuse to start at either level.
-bool keeps_old_releases_out(const ClusterImage& image) {
-  return image.features().contains(std::string(kShareFeature)) ||
-         image.features().contains(std::string(kStreamsFeature));
-}
-
-bool has_unguarded_tiering(const ClusterImage& image) {
-  return image.topic(kRemoteLogMetadataTopic) && !keeps_old_releases_out(image);
-}
-
-}  // namespace
-
 struct TierSide::OnTierLane {
   explicit OnTierLane(const Parts& parts)
       : options(config::read_tier_options(parts.given).value()),
@@ -95,11 +81,6 @@ Status TierSide::start(const std::string& cluster_id) {
 
 void TierSide::apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta) {
   if (delta->before->empty() || std::ranges::any_of(delta->configs, bears_on_brokers)) set_limits(*image);
-  if (has_unguarded_tiering(*image) && !has_unguarded_tiering(*delta->before))
-    p_.runtime.logger().warn(
-        "tiered",
-        "Moldau 0.1 or 0.2 could start on this cluster's directories, and would give up the remote records. "
-        "To keep them out, run `moldau features upgrade --feature streams.version=1`");
   lane_.post([&tier = *tier_, self = p_.self, image = std::move(image), delta = std::move(delta)] {
     if (!tier.led) return;
     tier.note_tiering_changes(*image, *delta);

@@ -35,8 +35,7 @@ class Search {
  public:
   explicit Search(const SearchBounds& bounds)
       : bounds_(bounds),
-        controller_(bounds.replicas, bounds.k, static_cast<int8_t>(bounds.first_slack),
-                    bounds.settles_conflicts) {}
+        controller_(bounds.replicas, bounds.k, static_cast<int8_t>(bounds.first_slack)) {}
 
   SearchResult run() && {
     SearchState first;
@@ -134,7 +133,7 @@ class Search {
       });
     // Also from a broker that hasn't applied the fence: the controller must ignore that one.
     const PartitionRegistration& partition = controller_.partition(state.controller);
-    if (bounds_.settles_conflicts ? !partition.has_leader() : partition.awaits_log_ends())
+    if (!partition.has_leader())
       step("report", id, [&](SearchState& s) {
         s.controller =
             controller_.report(s.controller, id, b.leader_epoch, {b.log, b.high_watermark, b.uncommitted});
@@ -353,7 +352,6 @@ std::span<const SearchBounds> quorum_search_bounds() {
       {.first_slack = 1, .records = 2, .changes = 3},
       {.first_slack = 1, .records = 1, .changes = 3, .fencings = 0, .crashes = 1},
       {.k = 0, .records = 2, .changes = 2, .fencings = 1},
-      {.first_slack = 1, .records = 1, .changes = 3, .settles_conflicts = false},
       {.k = 0,
        .records = 0,
        .changes = 5,

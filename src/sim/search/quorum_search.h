@@ -24,7 +24,6 @@ struct SearchBounds {
   int changes = 3;  // of the partition, by the controller
   int fencings = 1;
   int crashes = 0;  // fewer than k
-  bool settles_conflicts = true;
   bool bad_replica = false;
   int first_fenced = 0;  // the last so many brokers are fenced at the start, from the last one on
   std::array<int, 3> first_records{};  // on each broker; those of broker 2 are committed

@@ -8,7 +8,6 @@
 #include "controller/isr_planner.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/replay/image_replay.h"
-#include "metadata/safety_version.h"
 #include "protocol/metadata/config_record.h"
 #include "protocol/metadata/feature_level_record.h"
 #include "protocol/metadata/register_broker_record.h"
@@ -53,21 +52,16 @@ std::string key_of(const IsrChange& change) {
   return key;
 }
 
-SearchController::SearchController(int replicas, int k, int8_t slack, bool settles) : replicas_(replicas) {
+SearchController::SearchController(int replicas, int k, int8_t slack) : replicas_(replicas) {
   options_.cluster_id = "c";
   RecordBuffer records;
   records.add(protocol::FeatureLevelRecord{kMetadataVersionFeature, kLatestKafkaMetadataVersion}, 0);
   for (const std::string_view feature : {kEligibleLeaderReplicasFeature, kQuorumAcksFeature})
     records.add(protocol::FeatureLevelRecord{feature, 1}, 0);
-  if (settles)
-    records.add(
-        protocol::RegisterControllerRecord{.controller_id = 100,
-                                           .features = {{kMoldauFeature, 0, kMoldauVersionWithConflicts}}},
-        0);
   protocol::PartitionRecord partition{.topic_id = kPartition.topic_id};
   for (int32_t id = 1; id <= replicas; ++id) {
     records.add(protocol::RegisterBrokerRecord{.broker_id = id,
-                                               .features = {{kMoldauFeature, 0, kMoldauVersionWithConflicts}},
+                                               .features = {{kMoldauFeature, 0, kThisReleaseLevel}},
                                                .fenced = false,
                                                .log_dirs = {directory_of(id)}},
                 3);

@@ -26,8 +26,7 @@ class SearchController {
 
   // State 0: brokers 1 to `replicas` are active in broker epoch 0, all are in the ISR, and broker 1 leads.
   // With k = 0 the topic has min.insync.replicas=2 instead.
-  // Without `settles`, the nodes are of a release that does not settle conflicts.
-  SearchController(int replicas, int k, int8_t slack, bool settles);
+  SearchController(int replicas, int k, int8_t slack);
 
   const PartitionRegistration& partition(Id id) const;
   BrokerStanding standing(Id id, BrokerId broker) const;

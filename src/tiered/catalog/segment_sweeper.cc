@@ -6,7 +6,7 @@
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "metadata/backup/topic_restore.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau::tiered {
 
@@ -31,7 +31,7 @@ bool SegmentSweeper::is_mine(const TopicPartition& partition, const RemoteSegmen
   const PartitionRegistration* live = topic_.image().partition(partition);
   const BrokerId sweeper = live ? live->leader : topic_.leaders()[*topic_.shard_of(partition)].id;
   return sweeper == parts_.self ||
-         (segment.broker == parts_.self && !has_safety_version(topic_.image(), sweeper));
+         (segment.broker == parts_.self && !runs_moldau(topic_.image(), sweeper));
 }
 
 void SegmentSweeper::plan() {

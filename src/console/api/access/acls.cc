@@ -9,6 +9,7 @@
 #include "console/api/broker_reports.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
+#include "metadata/peers.h"
 
 namespace moldau::console {
 namespace {
@@ -96,7 +97,7 @@ std::string_view access_reason_name(authorizer::Reason reason) {
 Result<BrokerId> checking_broker(const Call& call) {
   TRY_ASSIGN(const std::vector<BrokerId> brokers, report_brokers(call));
   for (const BrokerId broker : brokers)
-    if (broker_reports(call.image, broker, kMoldauVersionWithClientReports)) return broker;
+    if (runs_moldau(call.image, broker)) return broker;
   return lacks_report("Every running broker", "the decisions of its authorizer");
 }
 

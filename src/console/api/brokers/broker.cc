@@ -5,6 +5,7 @@
 #include "console/api/broker_reports.h"
 #include "console/api/brokers/handlers.h"
 #include "console/api/topic_lookup.h"
+#include "metadata/peers.h"
 #include "protocol/messages/describe_log_dirs.h"
 
 namespace moldau::console {
@@ -60,7 +61,7 @@ Result<json::Object> list_disks(const Call& call) {
 
 Result<json::Object> list_clients(const Call& call) {
   TRY_ASSIGN(const BrokerId broker, unfenced_broker_of_call(call));
-  if (!broker_reports(call.image, broker, kMoldauVersionWithClientReports))
+  if (!runs_moldau(call.image, broker))
     return lacks_report(fmt::format("Broker {}", broker.value), "its clients");
   return read_broker_report(broker,
                             call.cluster.ask_broker(broker, broker_report_request(ReportKind::kClients),

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "protocol/messages/list_offsets.h"
 
 namespace moldau {
@@ -12,11 +12,6 @@ namespace {
 // A leader that is late with some ages must still have the time to send the others.
 Duration leaders_share(Duration timeout) {
   return timeout * 3 / 4;
-}
-
-bool may_report_ages(const ClusterImage& image, BrokerId id) {
-  const BrokerRegistration* broker = image.broker(id);
-  return broker && moldau_version_of(broker->features) >= kMoldauVersionWithAges;
 }
 
 void add_lagging(const GroupSample::Topic& topic, const HighWatermarks& ends, const ClusterImage& image,
@@ -38,7 +33,7 @@ PositionsByLeader lagging_positions(const std::vector<GroupSample>& groups, cons
   for (const GroupSample& group : groups)
     if (!group.share)
       for (const GroupSample::Topic& topic : group.topics) add_lagging(topic, ends, image, positions);
-  std::erase_if(positions, [&](const auto& entry) { return !may_report_ages(image, entry.first); });
+  std::erase_if(positions, [&](const auto& entry) { return !runs_moldau(image, entry.first); });
   for (auto& [leader, led] : positions) {
     std::ranges::sort(led);
     led.erase(std::ranges::unique(led).begin(), led.end());

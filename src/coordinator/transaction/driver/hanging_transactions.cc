@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/simulation_hooks.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 #include "metadata/topic_names.h"
 #include "replication/partition/lane_walk.h"
 
@@ -97,7 +97,7 @@ void HangingTransactions::ask_coordinators() {
     });
   }
   const auto can_respond = [&](BrokerId id) {
-    return image_->broker(id) && has_conflicts_version(image_->broker(id)->features);
+    return runs_moldau(*image_, id);
   };
   if (brokers.empty()) return scan_later();
   if (!std::ranges::all_of(brokers, can_respond)) {

@@ -7,7 +7,7 @@
 #include "base/planted_bug.h"
 #include "base/quote.h"
 #include "base/simulation_hooks.h"
-#include "metadata/safety_version.h"
+#include "metadata/peers.h"
 
 namespace moldau {
 namespace {
@@ -167,10 +167,7 @@ void HostedTransactions::on_loaded(ShardOperation& operation, const ImageChange&
 
 void HostedTransactions::on_image(ShardOperation& /*operation*/, const ImageChange& change) {
   feature_level_ = change.image->feature_level(kTransactionFeature);
-  stores_last_epoch_ = true;
-  change.image->brokers().for_each([this](BrokerId /*id*/, const BrokerRegistration& broker) {
-    if (!has_safety_version(broker.features)) stores_last_epoch_ = false;
-  });
+  stores_last_epoch_ = all_brokers_run_moldau(*change.image);
 }
 
 void HostedTransactions::on_deadline(ShardOperation& operation) {

@@ -13,18 +13,6 @@ namespace {
 
 constexpr size_t kMaxChannelConnections = 8;
 
-// A broker of a Moldau release without transactions: it would neither write markers nor coordinate. The controller admits none
-// while transaction.version is above 0. Kafka's brokers have transactions whatever they register.
-BrokerId find_older_broker(const ClusterImage& image) {
-  BrokerId found = kNoBroker;
-  if (image.feature_level(kTransactionFeature) > 0) return found;
-  image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    if (broker.features.contains(kMoldauFeature) && !broker.features.contains(kTransactionFeature))
-      found = id;
-  });
-  return found;
-}
-
 ShardReply<TransactionResult> as_producer(ports::ProducerDone done) {
   return [done = std::move(done)](const Result<TransactionResult>& result) mutable {
     const ErrorCode error = result ? result->error : result.error().code;
@@ -106,11 +94,9 @@ const TransactionCoordinator::LaneState& TransactionCoordinator::state_of(const 
 // The channels get an image before the shards, and these before the request handlers.
 void TransactionCoordinator::apply(const ImageChange& change) {
   ASSERT(p_.runtime.control_lane().inside(), "images arrive on the control lane");
-  const BrokerId older_broker = find_older_broker(*change.image);
   for (size_t lane = 0; lane < lanes_.size(); ++lane) {
-    p_.runtime.lanes()[lane]->run([&state = *lanes_[lane], image = change.image, older_broker] {
+    p_.runtime.lanes()[lane]->run([&state = *lanes_[lane], image = change.image] {
       state.image = image;
-      state.older_broker = older_broker;
       state.markers->on_image(image);
       state.verifier->on_image(image);
       state.hanging->on_image(image);
@@ -131,18 +117,6 @@ void TransactionCoordinator::close(io::Task done) {
         },
         std::move(done));
   });
-}
-
-bool TransactionCoordinator::available(const io::Lane& from) const {
-  const BrokerId older = state_of(from).older_broker;
-  if (older == kNoBroker) return true;
-  p_.runtime.logger().limited(
-      io::Level::kWarn, "coordinator",
-      fmt::format(
-          "refusing a transactional producer: broker {} runs a release without transactions. Upgrade that "
-          "broker, or unregister it if it is gone",
-          older.value));
-  return false;
 }
 
 PartitionId TransactionCoordinator::partition_for(const io::Lane& from, const TopicImage& state_topic,
@@ -170,7 +144,6 @@ void TransactionCoordinator::init_producer(io::Lane& from, InitProducer request,
   if (request.timeout_ms <= 0 || request.timeout_ms > p_.options.max_timeout_ms) {
     return done(fail(ErrorCode::kInvalidTransactionTimeout));
   }
-  if (!available(from)) return done(fail(ErrorCode::kCoordinatorNotAvailable));
   std::string id = request.transactional_id;
   submit(from,
          {std::move(id),
@@ -182,7 +155,6 @@ void TransactionCoordinator::init_producer(io::Lane& from, InitProducer request,
 
 void TransactionCoordinator::add_partitions(io::Lane& from, AddPartitions request, ports::ErrorsDone done) {
   const size_t count = request.partitions.size();
-  if (!available(from)) return done(std::vector(count, ErrorCode::kCoordinatorNotAvailable));
   std::string id = request.writer.transactional_id;
   submit(from,
          {std::move(id),

@@ -44,7 +44,6 @@ class TransactionCoordinator final : public ports::TransactionsPort {
   const metrics::TransactionCounts& counts(size_t lane) const { return lanes_[lane]->counts; }
 
   // ports::TransactionsPort
-  bool available(const io::Lane& from) const override;
   PartitionId partition_for(const io::Lane& from, const TopicImage& state_topic,
                             std::string_view transactional_id) const override;
   void init_producer(io::Lane& from, InitProducer request, ports::ProducerDone done) override;
@@ -60,7 +59,6 @@ class TransactionCoordinator final : public ports::TransactionsPort {
  private:
   struct alignas(64) LaneState {
     std::shared_ptr<const ClusterImage> image = std::make_shared<const ClusterImage>();
-    BrokerId older_broker = kNoBroker;  // one that cannot take part in transactions
     metrics::TransactionCounts counts;
     std::unique_ptr<MarkerSender> markers;
     std::unique_ptr<TransactionVerifier> verifier;

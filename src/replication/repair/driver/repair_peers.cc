@@ -1,9 +1,8 @@
+#include "metadata/peers.h"
 #include "replication/repair/driver/repair_peers.h"
 
 #include <utility>
 
-#include "metadata/healing_version.h"
-#include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
@@ -23,7 +22,7 @@ std::optional<std::vector<RepairSource>> RepairPeers::sources(const TopicPartiti
   const ClusterImage& image = p_.images.current(lane_);
   const PartitionRegistration* partition = image.partition(id);
   if (!partition || !partition->replicas.contains(p_.self)) return std::nullopt;
-  const bool leader_coordinates = !partition->has_leader() || has_safety_version(image, partition->leader);
+  const bool leader_coordinates = !partition->has_leader() || runs_moldau(image, partition->leader);
   std::vector<RepairSource> sources;
   for (const int32_t number : partition->replicas.raw()) {
     const BrokerId replica(number);
@@ -34,9 +33,9 @@ std::optional<std::vector<RepairSource>> RepairPeers::sources(const TopicPartiti
     const bool awaited = in_sync || !partition->adding_replicas.contains(replica);
     sources.push_back({.id = replica,
                        .reachable = broker && !broker->fenced,
-                       .serves_repairs = has_healing_version(image, replica),
+                       .serves_repairs = runs_moldau(image, replica),
                        .in_sync = in_sync,
-                       .coordinated = leader_coordinates && awaited && has_safety_version(image, replica),
+                       .coordinated = leader_coordinates && awaited && runs_moldau(image, replica),
                        .both_in_sync = in_sync && partition->isr.contains(p_.self),
                        .is_new = !awaited});
   }
@@ -75,7 +74,7 @@ void RepairPeers::fetch(BrokerId broker, const Request& wanted,
 }
 
 void RepairPeers::notify(BrokerId broker, const Request& request) {
-  if (!has_healing_version(p_.images.current(lane_), broker)) return;
+  if (!runs_moldau(p_.images.current(lane_), broker)) return;
   fetch(broker, request, [](const Response&) {});
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
 #include "tiered/object_layout.h"
 
@@ -109,7 +108,7 @@ std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const std:
                   static_cast<int32_t>(topic.partitions.size()),
                   static_cast<int32_t>(partition->replicas.size() - partition->removing_replicas.size()),
                   {}};
-  if (settles_conflicts(image, *partition)) note.cluster_id = cluster_id;
+  note.cluster_id = cluster_id;
   if (const ConfigValues* configs = image.configs(ConfigType::kTopic, topic.name))
     configs->for_each([&](const std::string& key, const std::string& value) {
       const bool is_about_this_cluster = key.ends_with(".throttled.replicas") || key.starts_with(kMirrorKey);
