@@ -7,6 +7,8 @@
 #include "api/authorization.h"
 #include "base/quote.h"
 #include "metadata/topic_names.h"
+#include "protocol/messages/describe_quorum.h"
+#include "protocol/messages/envelope.h"
 #include "security/audit/driver/audit_log.h"
 
 namespace moldau::api {
@@ -40,10 +42,10 @@ bool admit_before_loading(const Services& services, Call& call, AccessRule rule)
                   "controllers must be in super.users",
                   call.api().name, quote(principal), client.address.host));
   const protocol::ApiKey key = call.api().key;
-  if (!call.from_envelope() && key != protocol::ApiKey::kEnvelope) {
+  if (!call.from_envelope() && key != protocol::EnvelopeRequest::kApiKey) {
     call.refuse({ErrorCode::kUnknownServerError, "The authorizer has not loaded the ACLs yet."});
   } else {  // the broker that forwarded it tries again
-    call.refuse({key == protocol::ApiKey::kDescribeQuorum ? ErrorCode::kNotLeaderOrFollower
+    call.refuse({key == protocol::DescribeQuorumRequest::kApiKey ? ErrorCode::kNotLeaderOrFollower
                                                           : ErrorCode::kNotController});
   }
   return false;

@@ -5,6 +5,7 @@
 #include "protocol/error_response.h"
 #include "protocol/field_access.h"
 #include "protocol/frame.h"
+#include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/produce.h"
 
 namespace moldau::api {
@@ -89,7 +90,7 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
   protocol::Encoded encoded = out.take();
   Response response;
   // Only NOT_CONTROLLER in the Envelope's own response makes a Kafka broker look for the new controller.
-  const ErrorCode not_active = api_->key == protocol::ApiKey::kDescribeQuorum
+  const ErrorCode not_active = api_->key == protocol::DescribeQuorumRequest::kApiKey
                                    ? ErrorCode::kNotLeaderOrFollower
                                    : ErrorCode::kNotController;
   response.not_controller = request_.from_envelope && protocol::has_error(*info.root, message, not_active);
@@ -131,7 +132,7 @@ void Call::refuse_whole(const Error& error) {
 
 void Call::respond_with_error(const void* request, const Error& error) {
   // Such a producer reads no response. As in Kafka, the closed connection makes it refresh its metadata.
-  if (api_->key == protocol::ApiKey::kProduce &&
+  if (api_->key == protocol::ProduceRequest::kApiKey &&
       static_cast<const protocol::ProduceRequest*>(request)->acks == 0)
     return close(fmt::format("a produce with acks=0 failed: {}", error_name(error.code)));
   protocol::AnyMessage response(*api_->response);

@@ -11,6 +11,7 @@
 #include "api/services.h"
 #include "api/throttling.h"
 #include "base/endian.h"
+#include "protocol/messages/api_versions.h"
 #include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api {
@@ -53,7 +54,7 @@ void Dispatcher::handle(Request request, Responder responder) {
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));
   if (served && services_.authorization && !admit(services_, call, route->access)) return;
   if (served) return route->handler_(services_, std::move(call));
-  if (api->key == protocol::ApiKey::kApiVersions) return refuse_api_versions(std::move(call));
+  if (api->key == protocol::ApiVersionsRequest::kApiKey) return refuse_api_versions(std::move(call));
   call.close(fmt::format("a {} request of unsupported version {}; versions {} to {} are supported", api->name,
                          version, api->versions.first, api->versions.last));
 }

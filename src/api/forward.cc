@@ -7,14 +7,22 @@
 #include "api/access.h"
 #include "api/waiting_call.h"
 #include "protocol/field_access.h"
+#include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
+#include "protocol/messages/create_delegation_token.h"
+#include "protocol/messages/describe_quorum.h"
+#include "protocol/messages/expire_delegation_token.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/list_partition_reassignments.h"
+#include "protocol/messages/renew_delegation_token.h"
 
 namespace moldau::api {
 namespace {
 
 bool may_forward(const Services& services, const Call& call) {
   return services.forwarding != nullptr && call.kind() == protocol::ListenerKind::kBroker &&
-         call.api().forwardable && call.api().key != protocol::ApiKey::kAlterConfigs &&
-         call.api().key != protocol::ApiKey::kIncrementalAlterConfigs;
+         call.api().forwardable && call.api().key != protocol::AlterConfigsRequest::kApiKey &&
+         call.api().key != protocol::IncrementalAlterConfigsRequest::kApiKey;
 }
 
 bool is_for_another_node(const Services& services, const Call& call) {
@@ -22,18 +30,17 @@ bool is_for_another_node(const Services& services, const Call& call) {
 }
 
 bool is_token_change(protocol::ApiKey key) {
-  using enum protocol::ApiKey;
-  return key == kCreateDelegationToken || key == kRenewDelegationToken || key == kExpireDelegationToken;
+  return key == protocol::CreateDelegationTokenRequest::kApiKey || key == protocol::RenewDelegationTokenRequest::kApiKey || key == protocol::ExpireDelegationTokenRequest::kApiKey;
 }
 
 // A client that is disconnected instead would retry until its timeout, without a reason.
 bool is_missing_in_first_release(protocol::ApiKey key) {
-  return is_token_change(key) || key == protocol::ApiKey::kAlterUserScramCredentials;
+  return is_token_change(key) || key == protocol::AlterUserScramCredentialsRequest::kApiKey;
 }
 
 // A change is made even if its client has closed the connection.
 bool is_read_only(protocol::ApiKey key) {
-  return key == protocol::ApiKey::kDescribeQuorum || key == protocol::ApiKey::kListPartitionReassignments;
+  return key == protocol::DescribeQuorumRequest::kApiKey || key == protocol::ListPartitionReassignmentsRequest::kApiKey;
 }
 
 void reply_unchanged(Call& call, Result<ports::KeptAny> response) {

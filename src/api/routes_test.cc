@@ -6,7 +6,19 @@
 #include "api/test_bench.h"
 #include "protocol/field_access.h"
 #include "protocol/frame.h"
+#include "protocol/messages/api_versions.h"
+#include "protocol/messages/assign_replicas_to_dirs.h"
+#include "protocol/messages/controller_registration.h"
+#include "protocol/messages/describe_quorum.h"
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/fetch_snapshot.h"
+#include "protocol/messages/heartbeat.h"
 #include "protocol/messages/produce.h"
+#include "protocol/messages/sasl_authenticate.h"
+#include "protocol/messages/sasl_handshake.h"
+#include "protocol/messages/update_features.h"
+#include "protocol/messages/update_raft_voter.h"
+#include "protocol/messages/write_txn_markers.h"
 #include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api::testing {
@@ -56,11 +68,11 @@ std::optional<int32_t> sent_throttle_time(const protocol::ApiInfo& api,
 
 TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
   // In these, Kafka's handlers check something else than its own marks say.
-  const std::set marked_but_for_operators{ApiKey::kDescribeQuorum, ApiKey::kUpdateFeatures,
-                                          ApiKey::kWriteTxnMarkers};
-  const std::set unmarked_but_between_nodes{ApiKey::kFetch, ApiKey::kFetchSnapshot,
-                                            ApiKey::kControllerRegistration, ApiKey::kAssignReplicasToDirs,
-                                            ApiKey::kUpdateRaftVoter};
+  const std::set marked_but_for_operators{protocol::DescribeQuorumRequest::kApiKey, protocol::UpdateFeaturesRequest::kApiKey,
+                                          protocol::WriteTxnMarkersRequest::kApiKey};
+  const std::set unmarked_but_between_nodes{protocol::FetchRequest::kApiKey, protocol::FetchSnapshotRequest::kApiKey,
+                                            protocol::ControllerRegistrationRequest::kApiKey, protocol::AssignReplicasToDirsRequest::kApiKey,
+                                            protocol::UpdateRaftVoterRequest::kApiKey};
   for_each_route([&](ListenerKind kind, const Route& route, const protocol::ApiInfo& api) {
     const bool required = route.access.on_cluster() == AclOperation::kClusterAction;
     const bool expected = api.cluster_action ? !marked_but_for_operators.contains(api.key)
@@ -71,7 +83,7 @@ TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
 }
 
 TEST(Routes, OnlyTheStartOfAConnectionIsOpenToAnyone) {
-  const std::set open{ApiKey::kApiVersions, ApiKey::kSaslHandshake, ApiKey::kSaslAuthenticate};
+  const std::set open{protocol::ApiVersionsRequest::kApiKey, protocol::SaslHandshakeRequest::kApiKey, protocol::SaslAuthenticateRequest::kApiKey};
   for_each_route([&](ListenerKind, const Route& route, const protocol::ApiInfo& api) {
     EXPECT_EQ(route.access.is_open(), open.contains(api.key)) << api.name;
   });
@@ -116,7 +128,7 @@ TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
         300)
         << api.name;
   });
-  EXPECT_EQ(sent_throttle_time(protocol::api_info(ApiKey::kHeartbeat),
+  EXPECT_EQ(sent_throttle_time(protocol::api_info(protocol::HeartbeatRequest::kApiKey),
                                [](Call& call) { call.refuse_whole({ErrorCode::kNone}); }),
             300);
   EXPECT_GT(stamped, 60u);
@@ -124,7 +136,7 @@ TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
 
 TEST(Routes, ARefusedProduceWithoutAcksClosesTheConnection) {
   TestBench bench;
-  call_on(bench, protocol::api_info(ApiKey::kProduce), 9).refuse(protocol::ProduceRequest{.acks = 0}, {});
+  call_on(bench, protocol::api_info(protocol::ProduceRequest::kApiKey), 9).refuse(protocol::ProduceRequest{.acks = 0}, {});
   EXPECT_EQ(bench.outcome(0).kind, Outcome::Kind::kClosed);
 }
 

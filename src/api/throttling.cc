@@ -5,9 +5,11 @@
 
 #include "api/access.h"
 #include "metadata/topic_names.h"
+#include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/produce.h"
+#include "protocol/messages/write_txn_markers.h"
 #include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api {
@@ -38,18 +40,17 @@ bool is_follower_fetch(const Call& call) {
 }
 
 bool is_node_request(const Call& call, AccessRule rule) {
-  using enum protocol::ApiKey;
   switch (call.api().key) {
-    case kFetch: return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
-    case kAddPartitionsToTxn: return call.version() >= 4;
-    case kWriteTxnMarkers: return true;
+    case protocol::FetchRequest::kApiKey: return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
+    case protocol::AddPartitionsToTxnRequest::kApiKey: return call.version() >= 4;
+    case protocol::WriteTxnMarkersRequest::kApiKey: return true;
     default: return rule.on_cluster() == AclOperation::kClusterAction;
   }
 }
 
 // Nodes never throttle each other, even if a default quota matches them. The request in an Envelope is charged by itself.
 bool is_exempt_from_request_quota(const Services& services, const Call& call, AccessRule rule) {
-  if (call.api().key == protocol::ApiKey::kProduce) return is_produce_without_acks(call);
+  if (call.api().key == protocol::ProduceRequest::kApiKey) return is_produce_without_acks(call);
   return is_node_request(call, rule) &&
          Access(services, call).allows_on_cluster_quietly(AclOperation::kClusterAction);
 }
@@ -72,17 +73,16 @@ bool is_tier_request(const Services& services, const Call& call) {
 
   const TopicImage* topic = services.image(call.lane()).topic(kRemoteLogMetadataTopic);
   if (!topic) return false;
-  using enum protocol::ApiKey;
   switch (call.api().key) {
-    case kProduce:
+    case protocol::ProduceRequest::kApiKey:
       return names_only_remote_log_metadata(
           call, &protocol::ProduceRequest::topic_data,
           [&](const auto& each) { return each.name == topic->name || each.topic_id == topic->id; });
-    case kFetch:
+    case protocol::FetchRequest::kApiKey:
       return names_only_remote_log_metadata(call, &protocol::FetchRequest::topics, [&](const auto& each) {
         return each.topic == topic->name || each.topic_id == topic->id;
       });
-    case kListOffsets:
+    case protocol::ListOffsetsRequest::kApiKey:
       return names_only_remote_log_metadata(call, &protocol::ListOffsetsRequest::topics,
                                             [&](const auto& each) { return each.name == topic->name; });
     default: return false;
@@ -102,7 +102,7 @@ QuotaScope::QuotaScope(const Services& services, Call& call, AccessRule rule)
   if (is_tier_request(services, call)) return;
   quota::NodeQuotas& quotas = *services.quotas;
   call.set_quotas(quotas);
-  if (call.api().key == protocol::ApiKey::kProduce)
+  if (call.api().key == protocol::ProduceRequest::kApiKey)
     charge_call(call, QuotaType::kProduce, static_cast<double>(call.frame().size()), Charge::kAlways, began_);
   const bool has_request_quota = quotas.max_burst(QuotaType::kRequest, quota_name_of(call)).has_value();
   if (!has_request_quota || is_exempt_from_request_quota(services, call, rule)) return;

@@ -7,7 +7,15 @@
 
 #include "base/backoff.h"
 #include "protocol/frame.h"
+#include "protocol/messages/alter_mirror.h"
+#include "protocol/messages/api_versions.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_configs.h"
 #include "protocol/messages/find_coordinator.h"
+#include "protocol/messages/init_producer_id.h"
+#include "protocol/messages/join_group.h"
+#include "protocol/messages/list_partition_reassignments.h"
+#include "protocol/messages/metadata.h"
 
 namespace moldau::client {
 namespace {
@@ -24,10 +32,10 @@ constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 // Requests for any broker that do no harm if they arrive twice.
 bool is_repeatable(int16_t key) {
   using protocol::ApiKey;
-  constexpr ApiKey kRepeatable[] = {ApiKey::kMetadata,        ApiKey::kFindCoordinator,
-                                    ApiKey::kInitProducerId,  ApiKey::kDescribeCluster,
-                                    ApiKey::kDescribeConfigs, ApiKey::kListPartitionReassignments,
-                                    ApiKey::kAlterMirror};
+  constexpr ApiKey kRepeatable[] = {protocol::MetadataRequest::kApiKey,        protocol::FindCoordinatorRequest::kApiKey,
+                                    protocol::InitProducerIdRequest::kApiKey,  protocol::DescribeClusterRequest::kApiKey,
+                                    protocol::DescribeConfigsRequest::kApiKey, protocol::ListPartitionReassignmentsRequest::kApiKey,
+                                    protocol::AlterMirrorRequest::kApiKey};
   return std::ranges::find(kRepeatable, static_cast<ApiKey>(key)) != std::end(kRepeatable);
 }
 
@@ -99,7 +107,7 @@ Buffer Cluster::encode(const Question& question, int16_t version) {
 Status Cluster::take_versions(const io::Endpoint& from, Buffer frame, int16_t asked) {
   auto versions = net::read_served_versions(std::move(frame), asked);
   if (!versions)
-    return malformed({{}, &protocol::api_info(protocol::ApiKey::kApiVersions), asked, from},
+    return malformed({{}, &protocol::api_info(protocol::ApiVersionsRequest::kApiKey), asked, from},
                      versions.error().message);
   versions_.insert_or_assign(from.text(), std::move(*versions));
   lost_.erase(from.text());
@@ -189,7 +197,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
     out[i] = Answer{{}, api, *version, *q.to};
     batch.push_back(
         {*q.to, encode(q, *version), q.answered,
-         api->key == protocol::ApiKey::kJoinGroup ? "JoinGroup (the group is rebalancing)" : api->name});
+         api->key == protocol::JoinGroupRequest::kApiKey ? "JoinGroup (the group is rebalancing)" : api->name});
     index.push_back(i);
   }
   auto answers = wire_.exchange(std::move(batch), limit);

@@ -9,6 +9,8 @@
 #include "api/request_text.h"
 #include "base/assert.h"
 #include "base/endian.h"
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/sasl_authenticate.h"
 
 namespace moldau::net {
 namespace {
@@ -171,7 +173,7 @@ void Connection::take_frames() {
     if (frame->size() >= 2) slot.api_key = load_be<int16_t>(frame->data());
     slot.may_overlap = handler().may_overlap(*frame);
     if (sasl_ && sasl_->expects_raw_token()) {
-      slot.api_key = static_cast<int16_t>(protocol::ApiKey::kSaslAuthenticate);
+      slot.api_key = static_cast<int16_t>(protocol::SaslAuthenticateRequest::kApiKey);
     } else if (host_.logger().enabled(io::Level::kDebug, kRequestLogger)) {
       slot.text = std::make_unique<std::string>(api::request_text(*frame, client_));
     }
@@ -356,7 +358,7 @@ void Connection::record(const Slot& slot, Instant finished) {
                                     .response_queue_us = us(first_write - slot.response_ready),
                                     .send_us = us(finished - first_write)};
   int16_t key = slot.api_key;
-  if (key == static_cast<int16_t>(protocol::ApiKey::kFetch))
+  if (key == static_cast<int16_t>(protocol::FetchRequest::kApiKey))
     key = entry.kind == ConnectionLimits::Kind::kNode ? metrics::RequestMetrics::kFollowerFetch
                                                       : metrics::RequestMetrics::kConsumerFetch;
   host_.metrics().answered(key, slot.frame_size + 4, sent_of_front_, times, slot.response.errors);

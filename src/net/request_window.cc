@@ -1,15 +1,15 @@
 #include "net/request_window.h"
+#include "protocol/messages/fetch.h"
 
 #include <utility>
 
-#include "protocol/api_keys.h"
 
 namespace moldau::metrics {
 
 void RequestWindow::update(Counters of_all_lanes, Instant now) {
   now_ = std::move(of_all_lanes);
   for (const int16_t kind : {RequestMetrics::kConsumerFetch, RequestMetrics::kFollowerFetch})
-    if (now_.contains(kind)) now_[static_cast<int16_t>(protocol::ApiKey::kFetch)].merge(now_[kind]);
+    if (now_.contains(kind)) now_[static_cast<int16_t>(protocol::FetchRequest::kApiKey)].merge(now_[kind]);
   by_api_ = Counters(now_.begin(), now_.lower_bound(RequestMetrics::kConsumerFetch));
   if (!std::exchange(any_, true)) {
     newer_at_ = now;

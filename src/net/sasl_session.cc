@@ -12,6 +12,7 @@
 #include "net/login_audit.h"
 #include "net/node_client_id.h"
 #include "protocol/frame.h"
+#include "protocol/messages/api_versions.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
 
@@ -101,9 +102,9 @@ void SaslSession::handle(api::Request request, api::Responder responder) {
   if (request.frame.size() > max_receive_size())
     return fail(std::move(responder), "a request is larger than sasl.server.max.receive.size");
   if (state_ == State::kExchange) return handle_token({std::move(request.frame), std::move(responder)});
-  if (has_api_key(request.frame, protocol::ApiKey::kSaslHandshake))
+  if (has_api_key(request.frame, protocol::SaslHandshakeRequest::kApiKey))
     return handle_handshake({std::move(request.frame), std::move(responder)});
-  if (state_ == State::kVersionsOrHandshake && has_api_key(request.frame, protocol::ApiKey::kApiVersions))
+  if (state_ == State::kVersionsOrHandshake && has_api_key(request.frame, protocol::ApiVersionsRequest::kApiKey))
     return handle_versions(std::move(request), std::move(responder));
   fail(std::move(responder),
        fmt::format(
@@ -114,7 +115,7 @@ void SaslSession::handle(api::Request request, api::Responder responder) {
 void SaslSession::handle_in_session(api::Request request, api::Responder responder) {
   if (!expires_) return shared_.handler.handle(std::move(request), std::move(responder));
   const Instant now = shared_.lane.clock().now();
-  if (has_api_key(request.frame, protocol::ApiKey::kSaslHandshake) &&
+  if (has_api_key(request.frame, protocol::SaslHandshakeRequest::kApiKey) &&
       (!last_reauthentication_ || now - *last_reauthentication_ >= kMinReauthenticationInterval)) {
     last_reauthentication_ = now;
     limit_exchange();
@@ -132,7 +133,7 @@ void SaslSession::handle_in_session(api::Request request, api::Responder respond
 void SaslSession::handle_versions(api::Request request, api::Responder responder) {
   // A client that is ahead of this node repeats the request in an older version.
   const auto version = load_be<int16_t>(request.frame.data() + 2);
-  if (version <= protocol::api_info(protocol::ApiKey::kApiVersions).last_stable) state_ = State::kHandshake;
+  if (version <= protocol::api_info(protocol::ApiVersionsRequest::kApiKey).last_stable) state_ = State::kHandshake;
   request.before_authentication = true;
   shared_.handler.handle(std::move(request), std::move(responder));
 }
@@ -176,10 +177,10 @@ void SaslSession::handle_token(Turn turn) {
     std::string token(as_text(turn.frame));
     return step(std::move(turn), std::move(token));
   }
-  if (!has_api_key(turn.frame, protocol::ApiKey::kSaslAuthenticate)) {
+  if (!has_api_key(turn.frame, protocol::SaslAuthenticateRequest::kApiKey)) {
     const std::string name = request_name(turn.frame);
     std::optional<api::Response> response;
-    if (has_api_key(turn.frame, protocol::ApiKey::kSaslHandshake) &&
+    if (has_api_key(turn.frame, protocol::SaslHandshakeRequest::kApiKey) &&
         turn.decode<protocol::SaslHandshakeRequest>()) {
       protocol::SaslHandshakeResponse refusal;
       refusal.error_code = static_cast<int16_t>(ErrorCode::kIllegalSaslState);

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "ports/kept_any.h"
-#include "protocol/api_keys.h"
+#include "protocol/message.h"
 
 namespace moldau::ports {
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "protocol/messages/api_versions.h"
+#include "protocol/messages/call_registry.h"
 
 namespace moldau::protocol {
 namespace {
@@ -14,6 +16,10 @@ bool same_name(std::string_view a, std::string_view b) {
 }
 
 }  // namespace
+
+std::string_view feature_of_own_api(ApiKey key) {
+  return key == CallRegistryRequest::kApiKey ? "moldau.registry.version" : "moldau.mirror.version";
+}
 
 const ApiInfo* find_api(int16_t key) {
   const auto apis = all_apis();
@@ -51,7 +57,7 @@ int16_t request_header_version(const ApiInfo& api, int16_t version) {
 }
 
 int16_t response_header_version(const ApiInfo& api, int16_t version) {
-  if (api.key == ApiKey::kApiVersions) return 0;
+  if (api.key == ApiVersionsRequest::kApiKey) return 0;
   return !api.flexible.empty() && version >= api.flexible.first ? 1 : 0;
 }
 

@@ -6,7 +6,6 @@
 #include <span>
 #include <string_view>
 
-#include "protocol/api_keys.h"
 #include "protocol/message.h"
 
 namespace moldau::protocol {
@@ -35,9 +34,7 @@ struct ApiInfo {
 std::span<const ApiInfo> all_apis();
 // Moldau's. ApiVersions leaves them out, so that no client meets an unknown key. A node that supports an API's feature has it.
 std::span<const ApiInfo> own_apis();
-inline std::string_view feature_of_own_api(ApiKey key) {
-  return key == ApiKey::kCallRegistry ? "moldau.registry.version" : "moldau.mirror.version";
-}
+std::string_view feature_of_own_api(ApiKey key);
 inline bool is_own_api(ApiKey key) {
   return key >= own_apis().front().key;
 }

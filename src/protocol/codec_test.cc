@@ -11,8 +11,10 @@
 #include "protocol/json.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/heartbeat.h"
+#include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/metadata.h"
 #include "protocol/messages/produce.h"
+#include "protocol/messages/vote.h"
 #include "protocol/metadata/partition_record.h"
 
 namespace moldau::protocol {
@@ -174,22 +176,22 @@ TEST(ApiInfo, SaysWhatKafkaSays) {
   EXPECT_EQ(cluster_action, 20u);
   EXPECT_EQ(find_api(int16_t{95}), nullptr);
   EXPECT_EQ(find_api(int16_t{-1}), nullptr);
-  EXPECT_EQ(api_info(ApiKey::kInitProducerId).upper_name, "INIT_PRODUCER_ID");
+  EXPECT_EQ(api_info(InitProducerIdRequest::kApiKey).upper_name, "INIT_PRODUCER_ID");
 }
 
 TEST(ApiInfo, AdvertisesWhatKafkaAdvertises) {
   const auto range = [](ApiKey key, ListenerKind kind, bool unstable) {
     return advertised_versions(api_info(key), kind, unstable);
   };
-  EXPECT_EQ(range(ApiKey::kProduce, ListenerKind::kBroker, false), (VersionRange{0, 13}));
-  EXPECT_FALSE(is_served(api_info(ApiKey::kProduce), 2, ListenerKind::kBroker, false));
-  EXPECT_TRUE(range(ApiKey::kProduce, ListenerKind::kController, false).empty());
-  EXPECT_EQ(range(ApiKey::kInitProducerId, ListenerKind::kBroker, false), (VersionRange{0, 5}));
-  EXPECT_EQ(range(ApiKey::kInitProducerId, ListenerKind::kBroker, true), (VersionRange{0, 6}));
-  EXPECT_FALSE(is_served(api_info(ApiKey::kInitProducerId), 6, ListenerKind::kBroker, false));
-  EXPECT_TRUE(range(ApiKey::kVote, ListenerKind::kBroker, false).empty());
-  EXPECT_EQ(range(ApiKey::kVote, ListenerKind::kController, false), (VersionRange{0, 2}));
-  EXPECT_TRUE(range(ApiKey::kLeaderAndIsr, ListenerKind::kBroker, true).empty());
+  EXPECT_EQ(range(ProduceRequest::kApiKey, ListenerKind::kBroker, false), (VersionRange{0, 13}));
+  EXPECT_FALSE(is_served(api_info(ProduceRequest::kApiKey), 2, ListenerKind::kBroker, false));
+  EXPECT_TRUE(range(ProduceRequest::kApiKey, ListenerKind::kController, false).empty());
+  EXPECT_EQ(range(InitProducerIdRequest::kApiKey, ListenerKind::kBroker, false), (VersionRange{0, 5}));
+  EXPECT_EQ(range(InitProducerIdRequest::kApiKey, ListenerKind::kBroker, true), (VersionRange{0, 6}));
+  EXPECT_FALSE(is_served(api_info(InitProducerIdRequest::kApiKey), 6, ListenerKind::kBroker, false));
+  EXPECT_TRUE(range(VoteRequest::kApiKey, ListenerKind::kBroker, false).empty());
+  EXPECT_EQ(range(VoteRequest::kApiKey, ListenerKind::kController, false), (VersionRange{0, 2}));
+  EXPECT_TRUE(range(ApiKey{4}, ListenerKind::kBroker, true).empty());
 }
 
 }  // namespace

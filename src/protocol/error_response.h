@@ -3,7 +3,6 @@
 // schema compiler writes the code.
 #pragma once
 #include "base/result.h"
-#include "protocol/api_keys.h"
 #include "protocol/message.h"
 
 namespace moldau::protocol {

@@ -7,6 +7,7 @@
 #include "protocol/codec.h"
 #include "protocol/field_access.h"
 #include "protocol/messages/delete_topics.h"
+#include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/offset_fetch.h"
 
@@ -106,7 +107,7 @@ TEST(ErrorResponse, ExistsForEveryApiAndVersion) {
       Decoder in(out.view());
       AnyMessage received(*api.response);
       ASSERT_TRUE(decode(*api.response, in, version, received.get()));
-      const bool cannot_say = api.key == ApiKey::kDescribeLogDirs && version < 3;
+      const bool cannot_say = api.key == DescribeLogDirsRequest::kApiKey && version < 3;
       EXPECT_EQ(check_error_rows(*api.response->root, received.get(), version, false) == 0, cannot_say);
     }
   }

@@ -17,6 +17,9 @@
 
 namespace moldau::protocol {
 
+// The number of a request, as in ProduceRequest::kApiKey. No header lists them all, so a new API recompiles few files.
+enum class ApiKey : int16_t {};
+
 struct VersionRange {  // both ends included; empty if last < first
   int16_t first = 0;
   int16_t last = -1;

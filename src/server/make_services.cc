@@ -5,6 +5,7 @@
 #include "io/process/recent_lines.h"
 #include "metadata/backup/node_backup.h"
 #include "metadata/topic_access.h"
+#include "protocol/messages/produce.h"
 #include "server/options/coordinator_options.h"
 #include "telemetry/driver/collector.h"
 
@@ -60,7 +61,7 @@ admin::TrafficSample lane_traffic(const ReportParts& parts, size_t lane) {
   ASSERT(parts.broker, "only broker listeners accept requests for the traffic");
   const metrics::ProduceTraffic& produced = parts.broker->partitions().lane(lane).host()->traffic;
   return {produced.records, produced.bytes, parts.services.fetch_counters[lane].total().bytes,
-          parts.clients.sample(lane).apis[static_cast<int16_t>(protocol::ApiKey::kProduce)].total_time};
+          parts.clients.sample(lane).apis[static_cast<int16_t>(protocol::ProduceRequest::kApiKey)].total_time};
 }
 
 }  // namespace

@@ -106,6 +106,6 @@ def source(units: list[Unit]) -> str:
             "void fill_error_response(ApiKey key, const void* request, int16_t version, const Error& error, void* response) {",
             "  Failure failure{version, static_cast<int16_t>(error.code), std::nullopt};",
             "  if (!error.message.empty()) failure.message = error.message;", "  switch (key) {"]
-    out += [f"    case ApiKey::k{api.name}: return fill_error(failure, *static_cast<const {api.name}Request*>(request), "
+    out += [f"    case {api.name}Request::kApiKey: return fill_error(failure, *static_cast<const {api.name}Request*>(request), "
             f"*static_cast<{api.name}Response*>(response));" for api in apis]
     return "\n".join([*out, '    default: ASSERT(false, "a removed API has no response");', "  }", "}", "", "}  // namespace moldau::protocol", ""])

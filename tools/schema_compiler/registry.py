@@ -1,17 +1,10 @@
-"""Writes what speaks of all messages: API keys and their table, record types, the list of messages."""
+"""Writes what speaks of all messages: the table of APIs, record types, the list of messages."""
 from .model import FIRST_OWN_API, all_apis, all_messages
 from .structs import enumerator, header_path, record_enum, shouted
 
 
 def enum_text(name, rows, comment):
     return [comment, f"enum class {name} : int16_t {{", *(f"  k{text} = {number}," for text, number in rows), "};", ""]
-
-
-def api_keys(units):
-    rows = [(a.name, a.key) for a in all_apis(units)]
-    return "\n".join(["// Made from schema/api.", "#pragma once", "#include <cstdint>", "", "namespace moldau::protocol {", "",
-                      *enum_text("ApiKey", rows, "// Numbers of the requests. api_info.h says what is known of each."),
-                      "}  // namespace moldau::protocol", ""])
 
 
 def record_types(units):
@@ -42,7 +35,7 @@ def api_row(a):
     last_stable = a.versions.last if a.unstable is None else a.unstable - 1
     has = [str(on).lower() for on in ("broker" in a.listeners, "controller" in a.listeners, a.cluster_action, a.forwardable)]
     messages = f"&{a.request.name}::kInfo, &{a.response.name}::kInfo" if a.request else "nullptr, nullptr"
-    return (f'    {{ApiKey::k{a.name}, "{a.name}", "{shouted(a.name)}", {shown(a.versions)}, {shown(a.flexible)}, '
+    return (f'    {{ApiKey{{{a.key}}}, "{a.name}", "{shouted(a.name)}", {shown(a.versions)}, {shown(a.flexible)}, '
             f"{shown(a.advertised)}, {last_stable}, {', '.join(has)}, {messages}}},")
 
 

@@ -48,7 +48,7 @@ def members(structure, indent):
 
 def type_constant(message, unit):
     if message.api:
-        return f"  static constexpr ApiKey kApiKey = ApiKey::k{message.api.name};"
+        return f"  static constexpr ApiKey kApiKey{{{message.api.key}}};"
     if message.key >= 0:
         enum = record_enum(message, unit)
         return f"  static constexpr {enum} kType = {enum}::k{enumerator(message)};"
@@ -110,9 +110,7 @@ def header_path(unit):
 
 def header(unit):
     out = [f"// Made from schema/{unit.path}.schema.", "#pragma once", '#include "protocol/message.h"']
-    if unit.apis:
-        out.append('#include "protocol/api_keys.h"')
-    elif any(m.key >= 0 for m in unit.messages):
+    if not unit.apis and any(m.key >= 0 for m in unit.messages):
         out.append('#include "protocol/record_types.h"')
     out += ["", "namespace moldau::protocol {", ""]
     for message in unit.messages:

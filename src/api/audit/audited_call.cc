@@ -9,6 +9,7 @@
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/leave_group.h"
 #include "protocol/messages/offset_commit.h"
+#include "protocol/messages/write_txn_markers.h"
 #include "security/audit/driver/audit_log.h"
 
 namespace moldau::api {
@@ -16,10 +17,10 @@ namespace {
 
 // Members and brokers send these all the time, so they are told apart without decoding them.
 bool is_routine(const Services& services, const Call& call) {
-  if (call.api().key == protocol::ApiKey::kWriteTxnMarkers)
+  if (call.api().key == protocol::WriteTxnMarkersRequest::kApiKey)
     return call.client_id().ends_with("-txn-marker-sender") &&
            Access(services, call).allows_on_cluster_quietly(AclOperation::kClusterAction);
-  if (call.api().key != protocol::ApiKey::kOffsetCommit) return false;
+  if (call.api().key != protocol::OffsetCommitRequest::kApiKey) return false;
   protocol::Decoder in(Bytes(call.frame()).subspan(call.body_position()));
   std::optional<std::string_view> group;
   in.string(call.api().request->flexible.contains(call.version()), false, group);
@@ -29,7 +30,7 @@ bool is_routine(const Services& services, const Call& call) {
 // Empty if this request changes nothing, unlike others of its API.
 std::string_view audited_action(const Call& call, const protocol::AnyMessage& request) {
   const protocol::ApiInfo& api = call.api();
-  if (api.key == protocol::ApiKey::kLeaveGroup) {
+  if (api.key == protocol::LeaveGroupRequest::kApiKey) {
     // A member's id begins with its instance id, or else its client id.
     const bool evicts = std::ranges::any_of(
         static_cast<const protocol::LeaveGroupRequest*>(request.get())->members, [&](const auto& member) {
@@ -37,7 +38,7 @@ std::string_view audited_action(const Call& call, const protocol::AnyMessage& re
         });
     return evicts ? api.name : "";
   }
-  if (api.key != protocol::ApiKey::kDescribeCluster) return api.name;
+  if (api.key != protocol::DescribeClusterRequest::kApiKey) return api.name;
   switch (
       StorageAction{static_cast<const protocol::DescribeClusterRequest*>(request.get())->storage.action}) {
     case StorageAction::kScrub:
@@ -82,7 +83,7 @@ class AuditedResponse final : public ResponseSink {
     protocol::AnyMessage message(*api_.response);
     const bool decoded = protocol::decode_response_header(in, api_, version_) &&
                          protocol::decode(message.info(), in, version_, message.get());
-    if (api_.key == protocol::ApiKey::kCreateTopics)  // it lists each topic's whole configuration
+    if (api_.key == protocol::CreateTopicsRequest::kApiKey)  // it lists each topic's whole configuration
       for (auto& topic : static_cast<protocol::CreateTopicsResponse*>(message.get())->topics)
         topic.configs.reset();
     write(decoded ? &message : nullptr);
@@ -104,7 +105,7 @@ class AuditedResponse final : public ResponseSink {
   void write(const protocol::AnyMessage* response) {
     for (audit::Event& event : describe_changes(*change_rule(api_.key), version_, request_, response)) {
       event.actor = actor_, event.action = action_;
-      if (api_.key == protocol::ApiKey::kOffsetCommit)
+      if (api_.key == protocol::OffsetCommitRequest::kApiKey)
         event.likeness =
             committed_partitions(*static_cast<const protocol::OffsetCommitRequest*>(request_.get()));
       if (event.has_success() && event.likeness.empty())

@@ -10,43 +10,72 @@
 #include "protocol/codec.h"
 #include "protocol/field_access.h"
 #include "protocol/json.h"
+#include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/alter_client_quotas.h"
+#include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_mirror.h"
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/alter_replica_log_dirs.h"
+#include "protocol/messages/alter_share_group_offsets.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
+#include "protocol/messages/create_acls.h"
+#include "protocol/messages/create_delegation_token.h"
+#include "protocol/messages/create_partitions.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_acls.h"
+#include "protocol/messages/delete_groups.h"
+#include "protocol/messages/delete_records.h"
+#include "protocol/messages/delete_share_group_offsets.h"
+#include "protocol/messages/delete_topics.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/elect_leaders.h"
+#include "protocol/messages/expire_delegation_token.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/leave_group.h"
+#include "protocol/messages/offset_commit.h"
+#include "protocol/messages/offset_delete.h"
+#include "protocol/messages/remove_raft_voter.h"
+#include "protocol/messages/renew_delegation_token.h"
+#include "protocol/messages/unregister_broker.h"
+#include "protocol/messages/unregister_controller.h"
+#include "protocol/messages/update_features.h"
+#include "protocol/messages/write_txn_markers.h"
 
 namespace moldau::api {
 namespace {
 
 constexpr auto change_rules() {
-  using enum protocol::ApiKey;
   return std::to_array<ChangeRule>({
-      {kOffsetCommit, "group"},
-      {kLeaveGroup, "group"},
-      {kCreateTopics, "topic", {"topics"}, "topics"},
-      {kDeleteTopics, "topic", {"topics", "topicNames"}, "responses"},
-      {kDeleteRecords, "topic", {"topics"}, "topics"},
-      {kWriteTxnMarkers, "producer", {"markers"}, "markers"},
-      {kCreateAcls, "acl", {"creations"}, "results"},
-      {kDeleteAcls, "acl", {"filters"}, "filterResults"},
-      {kAlterConfigs, "", {"resources"}, "responses"},
-      {kAlterReplicaLogDirs, "log-dirs"},
-      {kCreatePartitions, "topic", {"topics"}, "results"},
-      {kCreateDelegationToken, "token"},
-      {kRenewDelegationToken, "token"},
-      {kExpireDelegationToken, "token"},
-      {kDeleteGroups, "group", {"groupsNames"}, "results"},
-      {kElectLeaders, "topic", {"topicPartitions"}, "replicaElectionResults"},
-      {kIncrementalAlterConfigs, "", {"resources"}, "responses"},
-      {kAlterPartitionReassignments, "topic", {"topics"}, "responses"},
-      {kOffsetDelete, "group"},
-      {kAlterClientQuotas, "quota", {"entries"}, "entries"},
-      {kAlterUserScramCredentials, "user", {"deletions", "upsertions"}, "results"},
-      {kUpdateFeatures, "feature", {"featureUpdates"}, "results"},
-      {kDescribeCluster, "storage"},  // it carries the requests of `moldau storage`
-      {kUnregisterBroker, "broker"},
-      {kAddRaftVoter, "controller"},
-      {kRemoveRaftVoter, "controller"},
-      {kAlterShareGroupOffsets, "group"},
-      {kDeleteShareGroupOffsets, "group"},
-      {kUnregisterController, "controller"},
-      {kAlterMirror, "mirror"},
+      {protocol::OffsetCommitRequest::kApiKey, "group"},
+      {protocol::LeaveGroupRequest::kApiKey, "group"},
+      {protocol::CreateTopicsRequest::kApiKey, "topic", {"topics"}, "topics"},
+      {protocol::DeleteTopicsRequest::kApiKey, "topic", {"topics", "topicNames"}, "responses"},
+      {protocol::DeleteRecordsRequest::kApiKey, "topic", {"topics"}, "topics"},
+      {protocol::WriteTxnMarkersRequest::kApiKey, "producer", {"markers"}, "markers"},
+      {protocol::CreateAclsRequest::kApiKey, "acl", {"creations"}, "results"},
+      {protocol::DeleteAclsRequest::kApiKey, "acl", {"filters"}, "filterResults"},
+      {protocol::AlterConfigsRequest::kApiKey, "", {"resources"}, "responses"},
+      {protocol::AlterReplicaLogDirsRequest::kApiKey, "log-dirs"},
+      {protocol::CreatePartitionsRequest::kApiKey, "topic", {"topics"}, "results"},
+      {protocol::CreateDelegationTokenRequest::kApiKey, "token"},
+      {protocol::RenewDelegationTokenRequest::kApiKey, "token"},
+      {protocol::ExpireDelegationTokenRequest::kApiKey, "token"},
+      {protocol::DeleteGroupsRequest::kApiKey, "group", {"groupsNames"}, "results"},
+      {protocol::ElectLeadersRequest::kApiKey, "topic", {"topicPartitions"}, "replicaElectionResults"},
+      {protocol::IncrementalAlterConfigsRequest::kApiKey, "", {"resources"}, "responses"},
+      {protocol::AlterPartitionReassignmentsRequest::kApiKey, "topic", {"topics"}, "responses"},
+      {protocol::OffsetDeleteRequest::kApiKey, "group"},
+      {protocol::AlterClientQuotasRequest::kApiKey, "quota", {"entries"}, "entries"},
+      {protocol::AlterUserScramCredentialsRequest::kApiKey, "user", {"deletions", "upsertions"}, "results"},
+      {protocol::UpdateFeaturesRequest::kApiKey, "feature", {"featureUpdates"}, "results"},
+      {protocol::DescribeClusterRequest::kApiKey, "storage"},  // it carries the requests of `moldau storage`
+      {protocol::UnregisterBrokerRequest::kApiKey, "broker"},
+      {protocol::AddRaftVoterRequest::kApiKey, "controller"},
+      {protocol::RemoveRaftVoterRequest::kApiKey, "controller"},
+      {protocol::AlterShareGroupOffsetsRequest::kApiKey, "group"},
+      {protocol::DeleteShareGroupOffsetsRequest::kApiKey, "group"},
+      {protocol::UnregisterControllerRequest::kApiKey, "controller"},
+      {protocol::AlterMirrorRequest::kApiKey, "mirror"},
   });
 }
 

@@ -22,6 +22,10 @@ telemetry::ClientIdentity telemetry_identity(const Call& call, Uuid instance) {
 
 }  // namespace
 
+bool is_telemetry(protocol::ApiKey key) {
+  return key == protocol::GetTelemetrySubscriptionsRequest::kApiKey || key == protocol::PushTelemetryRequest::kApiKey;
+}
+
 void handle_get_telemetry_subscriptions(Services& services, Call call) {
   const auto request = call.decode<protocol::GetTelemetrySubscriptionsRequest>();
   if (!request) return;

@@ -7,9 +7,7 @@ namespace moldau::api {
 
 struct Services;
 
-constexpr bool is_telemetry(protocol::ApiKey key) {
-  return key == protocol::ApiKey::kGetTelemetrySubscriptions || key == protocol::ApiKey::kPushTelemetry;
-}
+bool is_telemetry(protocol::ApiKey key);
 
 void handle_get_telemetry_subscriptions(Services& services, Call call);
 void handle_push_telemetry(Services& services, Call call);

@@ -90,7 +90,7 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
   }
 
  private:
-  bool is_fetch() const { return call_.api().key == protocol::ApiKey::kShareFetch; }
+  bool is_fetch() const { return call_.api().key == protocol::ShareFetchRequest::kApiKey; }
   bool has_acknowledgements() const {
     return std::ranges::any_of(named_, [](const auto& part) { return !part.batches.empty(); });
   }

@@ -11,6 +11,7 @@
 #include "client/topics.h"
 #include "config/keys.h"
 #include "config/value.h"
+#include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/list_config_resources.h"
 
 namespace moldau::cli {
@@ -32,12 +33,12 @@ class FactReader {
       facts_.features[std::string(feature.name)] = feature.max_version_level;
     for (const auto& api : versions->message.api_keys)
       apis_.insert(static_cast<protocol::ApiKey>(api.api_key));
-    facts_.uses_zookeeper = !apis_.contains(protocol::ApiKey::kDescribeQuorum);
+    facts_.uses_zookeeper = !apis_.contains(protocol::DescribeQuorumRequest::kApiKey);
     if (facts_.uses_zookeeper) return std::move(facts_);
 
     note("the brokers' configurations", read_brokers());
     note("the topics' configurations", read_tiered_topics());
-    if (apis_.contains(protocol::ApiKey::kListConfigResources))  // without it, there are none
+    if (apis_.contains(protocol::ListConfigResourcesRequest::kApiKey))  // without it, there are none
       note("the telemetry subscriptions", read_subscriptions());
     return std::move(facts_);
   }

@@ -3,6 +3,11 @@
 #include "controller/client/envelope.h"
 #include "protocol/field_access.h"
 #include "protocol/frame.h"
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/assign_replicas_to_dirs.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
+#include "protocol/messages/controller_registration.h"
 #include "protocol/messages/envelope.h"
 
 namespace moldau {
@@ -65,11 +70,11 @@ void RemoteController::set_controller(const std::optional<io::Endpoint>& at) {
 
 ControllerChannel& RemoteController::channel_for(protocol::ApiKey key) {
   switch (key) {
-    case protocol::ApiKey::kBrokerRegistration:
-    case protocol::ApiKey::kBrokerHeartbeat: return heartbeats_;
-    case protocol::ApiKey::kAlterPartition: return isr_changes_;
-    case protocol::ApiKey::kAssignReplicasToDirs: return directory_changes_;
-    case protocol::ApiKey::kControllerRegistration: return registrations_;
+    case protocol::BrokerRegistrationRequest::kApiKey:
+    case protocol::BrokerHeartbeatRequest::kApiKey: return heartbeats_;
+    case protocol::AlterPartitionRequest::kApiKey: return isr_changes_;
+    case protocol::AssignReplicasToDirsRequest::kApiKey: return directory_changes_;
+    case protocol::ControllerRegistrationRequest::kApiKey: return registrations_;
     default: return others_;
   }
 }
@@ -98,7 +103,7 @@ void RemoteController::send_own(ports::ControllerCommand command) {
 
 void RemoteController::send_envelope(Buffer request, std::shared_ptr<const ports::Client> client,
                                      ports::ClientGone client_gone, ports::ForwardedAnswer done) {
-  ChannelRequest out{.key = protocol::ApiKey::kEnvelope, .versions = protocol::EnvelopeRequest::kVersions};
+  ChannelRequest out{.key = protocol::EnvelopeRequest::kApiKey, .versions = protocol::EnvelopeRequest::kVersions};
   out.client_gone = std::move(client_gone);
   out.write = [request = std::move(request), client = std::move(client)](
                   int16_t version, protocol::Encoder& to) { write_envelope(request, *client, version, to); };

@@ -7,6 +7,10 @@
 #include "net/peers/peers.h"
 #include "net/peers/testdata/scripted_node.h"
 #include "protocol/data/default_principal_data.h"
+#include "protocol/messages/allocate_producer_ids.h"
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/create_topics.h"
 #include "protocol/messages/envelope.h"
 #include "sim/sim_world.h"
 
@@ -65,11 +69,11 @@ class RemoteControllerTest : public ::testing::Test {
  protected:
   RemoteControllerTest() : world_({.seed = 1}) {
     for (size_t i = 0; i < 2; ++i) {
-      scripts_[i].serves = {{ApiKey::kEnvelope, {0, 0}},
-                            {ApiKey::kBrokerHeartbeat, {0, 2}},
-                            {ApiKey::kAlterPartition, {2, 3}},
-                            {ApiKey::kCreateTopics, {2, 7}},
-                            {ApiKey::kAllocateProducerIds, {0, 0}}};
+      scripts_[i].serves = {{protocol::EnvelopeRequest::kApiKey, {0, 0}},
+                            {protocol::BrokerHeartbeatRequest::kApiKey, {0, 2}},
+                            {protocol::AlterPartitionRequest::kApiKey, {2, 3}},
+                            {protocol::CreateTopicsRequest::kApiKey, {2, 7}},
+                            {protocol::AllocateProducerIdsRequest::kApiKey, {0, 0}}};
       controllers_[i] = &world_.add_node("controller" + std::to_string(i), [this, i](io::Runtime& runtime) {
         return std::make_unique<Scripted>(runtime, scripts_[i]);
       });
@@ -164,7 +168,7 @@ TEST_F(RemoteControllerTest, WhatAClientAskedTravelsInAnEnvelope) {
   std::optional<Opened> seen;
   std::string principal, client_id, address;
   scripts_[0].on_asked = [&](const Asked& asked) {
-    ASSERT_EQ(asked.key, ApiKey::kEnvelope);
+    ASSERT_EQ(asked.key, protocol::EnvelopeRequest::kApiKey);
     seen = open(asked);
     protocol::Decoder in(*seen->envelope.request_principal);
     protocol::DefaultPrincipalData data;
@@ -181,7 +185,7 @@ TEST_F(RemoteControllerTest, WhatAClientAskedTravelsInAnEnvelope) {
   EXPECT_EQ(principal, "User:alice");
   EXPECT_EQ(client_id, "shop");
   EXPECT_EQ(address, "\x0a\x01\x02\x03");
-  EXPECT_EQ(seen->head.api->key, ApiKey::kCreateTopics);
+  EXPECT_EQ(seen->head.api->key, protocol::CreateTopicsRequest::kApiKey);
   EXPECT_EQ(seen->head.header.request_api_version, 7);
   EXPECT_EQ(seen->head.header.correlation_id, 42);
 }
@@ -196,7 +200,7 @@ TEST_F(RemoteControllerTest, WhatTheBrokerAsksForItselfGoesAsItIs) {
   };
   controller_is(0);
   EXPECT_EQ(wait(create_topic("__consumer_offsets", {})).number, 2u);
-  EXPECT_EQ(seen, (std::vector<std::pair<ApiKey, int16_t>>{{ApiKey::kCreateTopics, 7}}));
+  EXPECT_EQ(seen, (std::vector<std::pair<ApiKey, int16_t>>{{protocol::CreateTopicsRequest::kApiKey, 7}}));
 }
 
 TEST_F(RemoteControllerTest, ARequestThatCameIsForwardedByteForByte) {
@@ -254,7 +258,7 @@ TEST_F(RemoteControllerTest, AReadIsDroppedIfItHasToWaitAndItsClientIsGone) {
 
 TEST_F(RemoteControllerTest, AHeartbeatWaitsForNothingElse) {
   scripts_[0].on_asked = [](const Asked& asked) {
-    if (asked.key != ApiKey::kBrokerHeartbeat) return;
+    if (asked.key != protocol::BrokerHeartbeatRequest::kApiKey) return;
     protocol::BrokerHeartbeatResponse response;
     response.is_caught_up = true;
     asked.reply(response);
@@ -270,7 +274,7 @@ TEST_F(RemoteControllerTest, AHeartbeatWaitsForNothingElse) {
 
 TEST_F(RemoteControllerTest, WhatTheBrokerAsksForItselfWaitsForNoClient) {
   scripts_[0].on_asked = [](const Asked& asked) {
-    if (asked.key == ApiKey::kEnvelope) return;
+    if (asked.key == protocol::EnvelopeRequest::kApiKey) return;
     CreateTopicsResponse response;
     response.topics.emplace_back().topic_id = {1, 2};
     asked.reply(response);
@@ -296,13 +300,13 @@ TEST_F(RemoteControllerTest, WhoIsNotTheControllerIsAskedAgainUntilAnotherIs) {
   int asked_first = 0;
   scripts_[0].on_asked = [&](const Asked& asked) {
     ++asked_first;
-    if (asked.key == ApiKey::kEnvelope) return answer(asked, ErrorCode::kNotController);
+    if (asked.key == protocol::EnvelopeRequest::kApiKey) return answer(asked, ErrorCode::kNotController);
     protocol::AlterPartitionResponse response;
     response.error_code = static_cast<int16_t>(ErrorCode::kNotController);
     asked.reply(response);
   };
   scripts_[1].on_asked = [](const Asked& asked) {
-    if (asked.key == ApiKey::kEnvelope) return create(asked, 1);
+    if (asked.key == protocol::EnvelopeRequest::kApiKey) return create(asked, 1);
     asked.reply(protocol::AlterPartitionResponse{});
   };
   controller_is(0);
@@ -392,7 +396,7 @@ TEST_F(RemoteControllerTest, ErrorsOfTheEnvelopeAreNotTheClients) {
   EXPECT_EQ(wait(create_topic()).error, ErrorCode::kUnknownServerError);
   scripts_[0].on_asked = [](const Asked& asked) { answer(asked, ErrorCode::kUnsupportedVersion); };
   EXPECT_EQ(wait(create_topic()).error, ErrorCode::kUnsupportedVersion);
-  scripts_[1].serves.erase(ApiKey::kEnvelope);
+  scripts_[1].serves.erase(protocol::EnvelopeRequest::kApiKey);
   controller_is(1);
   EXPECT_EQ(wait(create_topic()).error, ErrorCode::kUnknownServerError);
 }

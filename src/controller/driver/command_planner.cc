@@ -23,6 +23,31 @@
 #include "controller/topic_planner.h"
 #include "metadata/security/token_principals.h"
 #include "ports/self_contained.h"
+#include "protocol/messages/allocate_producer_ids.h"
+#include "protocol/messages/alter_client_quotas.h"
+#include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_mirror.h"
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
+#include "protocol/messages/assign_replicas_to_dirs.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
+#include "protocol/messages/controller_registration.h"
+#include "protocol/messages/create_acls.h"
+#include "protocol/messages/create_delegation_token.h"
+#include "protocol/messages/create_partitions.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_acls.h"
+#include "protocol/messages/delete_topics.h"
+#include "protocol/messages/elect_leaders.h"
+#include "protocol/messages/expire_delegation_token.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/renew_delegation_token.h"
+#include "protocol/messages/report_mirror.h"
+#include "protocol/messages/unregister_broker.h"
+#include "protocol/messages/unregister_controller.h"
+#include "protocol/messages/update_features.h"
 
 namespace moldau {
 namespace {
@@ -123,18 +148,18 @@ PlannedCommand plan_as(ports::ControllerCommand& command, const Planner& planner
 }  // namespace
 
 void await_reports(ControllerTerm& term, ports::ControllerCommand& command) {
-  if (command.key() != protocol::ApiKey::kAlterPartitionReassignments) return;
+  if (command.key() != protocol::AlterPartitionReassignmentsRequest::kApiKey) return;
   const auto& request = command.request.message.as<protocol::AlterPartitionReassignmentsRequest>();
   for (const BrokerId id : brokers_relied_on(term.view().image, request)) term.damage().await_next(id);
 }
 
 bool waits_for_reports(const ControllerView& view, ports::ControllerCommand& command, Duration waited) {
-  if (command.key() == protocol::ApiKey::kElectLeaders) {
+  if (command.key() == protocol::ElectLeadersRequest::kApiKey) {
     const auto& request = command.request.message.as<protocol::ElectLeadersRequest>();
     return waited < std::min<Duration>(kMaxWaitForReports, from_ms(request.timeout_ms / 2)) &&
            is_ahead_of_reports(view, request);
   }
-  if (command.key() != protocol::ApiKey::kAlterPartitionReassignments) return false;
+  if (command.key() != protocol::AlterPartitionReassignmentsRequest::kApiKey) return false;
   const auto& request = command.request.message.as<protocol::AlterPartitionReassignmentsRequest>();
   // Heartbeats may be rarer than usual, and then every cancellation would fail.
   const Duration limit = std::max(kMaxWaitForReports, view.options.session_timeout / 2);
@@ -144,7 +169,6 @@ bool waits_for_reports(const ControllerView& view, ports::ControllerCommand& com
 
 PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& logger,
                             ports::ControllerCommand& command) {
-  using protocol::ApiKey;
   const ControllerView view = term.view();
   const int16_t version = command.context.version;
   const auto topics = [&] {
@@ -153,78 +177,78 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
     return access;
   };
   switch (command.key()) {
-    case ApiKey::kCreateTopics:
+    case protocol::CreateTopicsRequest::kApiKey:
       return plan_as<protocol::CreateTopicsRequest>(command, [&](const auto& request) {
         return plan_create_topics(view_with_voters(term, raft), request, topics(), term.random());
       });
-    case ApiKey::kDeleteTopics:
+    case protocol::DeleteTopicsRequest::kApiKey:
       return plan_as<protocol::DeleteTopicsRequest>(
           command, [&](const auto& request) { return plan_delete_topics(view, request, version, topics()); });
-    case ApiKey::kCreatePartitions:
+    case protocol::CreatePartitionsRequest::kApiKey:
       return plan_as<protocol::CreatePartitionsRequest>(command, [&](const auto& request) {
         return plan_create_partitions(view, request, topics(), term.random());
       });
-    case ApiKey::kIncrementalAlterConfigs:
+    case protocol::IncrementalAlterConfigsRequest::kApiKey:
       return plan_as<protocol::IncrementalAlterConfigsRequest>(command, [&](const auto& request) {
         return plan_incremental_alter_configs(view_with_voters(term, raft), request);
       });
-    case ApiKey::kAlterConfigs:
+    case protocol::AlterConfigsRequest::kApiKey:
       return plan_as<protocol::AlterConfigsRequest>(command, [&](const auto& request) {
         return plan_alter_configs(view_with_voters(term, raft), request);
       });
-    case ApiKey::kElectLeaders:
+    case protocol::ElectLeadersRequest::kApiKey:
       return plan_as<protocol::ElectLeadersRequest>(
           command, [&](const auto& request) { return plan_elect_leaders(view, request, term.now()); });
-    case ApiKey::kAlterPartitionReassignments:
+    case protocol::AlterPartitionReassignmentsRequest::kApiKey:
       return plan_as<protocol::AlterPartitionReassignmentsRequest>(
           command, [&](const auto& request) { return plan_reassignments(view, request); });
-    case ApiKey::kAlterClientQuotas:
+    case protocol::AlterClientQuotasRequest::kApiKey:
       return plan_as<protocol::AlterClientQuotasRequest>(
           command, [&](const auto& request) { return plan_client_quotas(view, request); });
-    case ApiKey::kCreateAcls:
+    case protocol::CreateAclsRequest::kApiKey:
       return plan_as<protocol::CreateAclsRequest>(command, [&](const auto& request) {
         return plan_create_acls(view, request, term.acl_index(), term.random());
       });
-    case ApiKey::kDeleteAcls:
+    case protocol::DeleteAclsRequest::kApiKey:
       return plan_as<protocol::DeleteAclsRequest>(
           command, [&](const auto& request) { return plan_delete_acls(view, request, term.acl_index()); });
-    case ApiKey::kAlterUserScramCredentials:
+    case protocol::AlterUserScramCredentialsRequest::kApiKey:
       return plan_as<protocol::AlterUserScramCredentialsRequest>(command, [&](const auto& request) {
         return plan_scram_credentials(view, request);
       });
-    case ApiKey::kCreateDelegationToken:
+    case protocol::CreateDelegationTokenRequest::kApiKey:
       return plan_as<protocol::CreateDelegationTokenRequest>(command, [&](const auto& request) {
         return plan_create_token(view, request, token_caller(term, command),
                                  term.random());
       });
-    case ApiKey::kRenewDelegationToken:
+    case protocol::RenewDelegationTokenRequest::kApiKey:
       return plan_as<protocol::RenewDelegationTokenRequest>(command, [&](const auto& request) {
         return plan_renew_token(view, request, token_caller(term, command), term.token_index());
       });
-    case ApiKey::kExpireDelegationToken:
+    case protocol::ExpireDelegationTokenRequest::kApiKey:
       return plan_as<protocol::ExpireDelegationTokenRequest>(command, [&](const auto& request) {
         return plan_expire_token(view, request, token_caller(term, command), term.token_index());
       });
-    case ApiKey::kAllocateProducerIds:
+    case protocol::AllocateProducerIdsRequest::kApiKey:
       return plan_as<protocol::AllocateProducerIdsRequest>(
           command, [&](const auto& request) { return plan_producer_ids(view, request); });
-    case ApiKey::kBrokerRegistration:
+    case protocol::BrokerRegistrationRequest::kApiKey:
       return plan_as<protocol::BrokerRegistrationRequest>(
           command, [&](const auto& request) { return plan_registration_in_term(term, logger, request); });
-    case ApiKey::kUnregisterBroker:
+    case protocol::UnregisterBrokerRequest::kApiKey:
       return plan_as<protocol::UnregisterBrokerRequest>(command, [&](const auto& request) {
         return plan_unregistration_in_term(term, BrokerId(request.broker_id));
       });
-    case ApiKey::kBrokerHeartbeat:
+    case protocol::BrokerHeartbeatRequest::kApiKey:
       return plan_as<protocol::BrokerHeartbeatRequest>(
           command, [&](const auto& request) { return plan_heartbeat_in_term(term, request); });
-    case ApiKey::kAlterPartition:
+    case protocol::AlterPartitionRequest::kApiKey:
       return plan_as<protocol::AlterPartitionRequest>(
           command, [&](const auto& request) { return plan_alter_partition(view, request, version); });
-    case ApiKey::kAssignReplicasToDirs:
+    case protocol::AssignReplicasToDirsRequest::kApiKey:
       return plan_as<protocol::AssignReplicasToDirsRequest>(
           command, [&](const auto& request) { return plan_assign_replicas_to_dirs(view, request); });
-    case ApiKey::kControllerRegistration:
+    case protocol::ControllerRegistrationRequest::kApiKey:
       return plan_as<protocol::ControllerRegistrationRequest>(
           command, [&](const auto& request) {
         auto plan = plan_controller_registration(view.image, request);
@@ -232,17 +256,17 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           logger.limited(io::Level::kWarn, "controller", fmt::format("refused to register controller {}: {}", request.controller_id, plan.error().message));
         return plan;
       });
-    case ApiKey::kUnregisterController:
+    case protocol::UnregisterControllerRequest::kApiKey:
       return plan_as<protocol::UnregisterControllerRequest>(command, [&](const auto& request) {
         return plan_unregister_controller(view, BrokerId(request.controller_id));
       });
-    case ApiKey::kUpdateFeatures:
+    case protocol::UpdateFeaturesRequest::kApiKey:
       return plan_as<protocol::UpdateFeaturesRequest>(
           command, [&](const auto& request) { return plan_features_in_term(term, raft, request, version); });
-    case ApiKey::kAlterMirror:
+    case protocol::AlterMirrorRequest::kApiKey:
       return plan_as<protocol::AlterMirrorRequest>(
           command, [&](const auto& request) { return mirror::plan_command(view, request); });
-    case ApiKey::kReportMirror:
+    case protocol::ReportMirrorRequest::kApiKey:
       return plan_as<protocol::ReportMirrorRequest>(command, [&](const auto& request) {
         return mirror::plan_report(view_with_voters(term, raft), request, term.random(), term.wall_ms());
       });

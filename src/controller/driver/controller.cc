@@ -11,6 +11,8 @@
 #include "metadata/bootstrap_records.h"
 #include "protocol/api_info.h"
 #include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
 #include "protocol/messages/remove_raft_voter.h"
 
 namespace moldau {
@@ -183,9 +185,9 @@ Status Controller::on_commit(const CommittedBatch& batch) {
 void Controller::execute(ports::ControllerCommand command) {
   lane_.run(lifetime_.guard([this, command = std::move(command)]() mutable {
     switch (command.key()) {
-      case protocol::ApiKey::kAddRaftVoter:
+      case protocol::AddRaftVoterRequest::kApiKey:
         return change_voters<protocol::AddRaftVoterRequest>(std::move(command));
-      case protocol::ApiKey::kRemoveRaftVoter:
+      case protocol::RemoveRaftVoterRequest::kApiKey:
         return change_voters<protocol::RemoveRaftVoterRequest>(std::move(command));
       default:
         if (term_ && crash_watch_)
@@ -222,7 +224,7 @@ void Controller::operate(ports::ControllerCommand command) {
     return lane_.post(
         lifetime_.guard([this, command = std::move(command)]() mutable { operate(std::move(command)); }));
   const protocol::ApiKey key = command.key();
-  if (plan->records.empty() && key == protocol::ApiKey::kBrokerHeartbeat)  // C4
+  if (plan->records.empty() && key == protocol::BrokerHeartbeatRequest::kApiKey)  // C4
     return command.complete(std::move(plan->response));
   const bool from_control_lane = command.context.lane == &lane_;
   ControllerTerm::Finish finish = [command = std::move(command),
@@ -230,7 +232,7 @@ void Controller::operate(ports::ControllerCommand command) {
     if (!done) return command.complete(std::unexpected(std::move(done).error()));
     command.complete(std::move(response));
   };
-  if (key == protocol::ApiKey::kBrokerRegistration)  // C5
+  if (key == protocol::BrokerRegistrationRequest::kApiKey)  // C5
     term_->when_committed(std::move(finish));
   else if (from_control_lane && &lane_ != runtime_.lanes().front())  // C8
     term_->when_shown_or_late(std::move(finish));

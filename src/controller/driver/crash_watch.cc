@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
 
 namespace moldau {
 
@@ -37,7 +38,7 @@ void CrashWatch::on_command(ports::ControllerCommand& command, const ClusterImag
   ASSERT(lane_.inside());
   if (!command.context.client) return;
   const io::Endpoint& peer = command.context.client->address;
-  if (command.key() == protocol::ApiKey::kBrokerHeartbeat) {
+  if (command.key() == protocol::BrokerHeartbeatRequest::kApiKey) {
     const auto& request = command.request.message.as<protocol::BrokerHeartbeatRequest>();
     const BrokerRegistration* broker = image.broker(BrokerId(request.broker_id));
     if (!broker || broker->epoch != BrokerEpoch(request.broker_epoch)) return;
@@ -49,7 +50,7 @@ void CrashWatch::on_command(ports::ControllerCommand& command, const ClusterImag
               "for its session timeout. If a firewall or proxy refuses connections to live brokers, "
               "set broker.crash.detection.enable=false on the controllers",
               broker->id.value));
-  } else if (command.key() == protocol::ApiKey::kBrokerRegistration) {
+  } else if (command.key() == protocol::BrokerRegistrationRequest::kApiKey) {
     const auto& request = command.request.message.as<protocol::BrokerRegistrationRequest>();
     const BrokerRegistration* broker = image.broker(BrokerId(request.broker_id));
     if (broker && request.cluster_id == cluster_id &&

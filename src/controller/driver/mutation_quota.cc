@@ -1,5 +1,7 @@
 #include "controller/driver/mutation_quota.h"
 
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_topics.h"
 #include "security/quota/driver/node_quotas.h"
 
 namespace moldau {
@@ -7,8 +9,8 @@ namespace {
 
 bool knows_throttling_error(protocol::ApiKey key, int16_t version) {
   switch (key) {
-    case protocol::ApiKey::kCreateTopics: return version >= 6;
-    case protocol::ApiKey::kDeleteTopics: return version >= 5;
+    case protocol::CreateTopicsRequest::kApiKey: return version >= 6;
+    case protocol::DeleteTopicsRequest::kApiKey: return version >= 5;
     default: return version >= 3;  // CreatePartitions
   }
 }

@@ -9,6 +9,11 @@
 #include "mirror/source_view.h"
 #include "ports/peer.h"
 #include "ports/self_contained.h"
+#include "protocol/messages/describe_configs.h"
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/list_groups.h"
+#include "protocol/messages/list_offsets.h"
+#include "protocol/messages/offset_fetch.h"
 
 namespace moldau::mirror {
 
@@ -31,11 +36,10 @@ class SourceLink {
   // Copies what the request points to.
   template <class Request>
   void ask(Request request, protocol::VersionRange versions, ports::OnReply<Request> done) {
-    using enum protocol::ApiKey;
     constexpr protocol::ApiKey kKey = Request::kApiKey;
-    static_assert(kKey == kFetch || kKey == kListOffsets || kKey == kDescribeConfigs || kKey == kListGroups ||
-                  kKey == kOffsetFetch);
-    send(std::move(request), versions, from_seconds(kKey == kFetch ? 30 : 10), std::move(done));
+    static_assert(kKey == protocol::FetchRequest::kApiKey || kKey == protocol::ListOffsetsRequest::kApiKey || kKey == protocol::DescribeConfigsRequest::kApiKey || kKey == protocol::ListGroupsRequest::kApiKey ||
+                  kKey == protocol::OffsetFetchRequest::kApiKey);
+    send(std::move(request), versions, from_seconds(kKey == protocol::FetchRequest::kApiKey ? 30 : 10), std::move(done));
   }
   int64_t connections() const { return connections_; }  // so far
 

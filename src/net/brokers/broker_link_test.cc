@@ -6,6 +6,7 @@
 #include "net/brokers/link_watch.h"
 #include "net/peers/peers.h"
 #include "net/peers/testdata/scripted_node.h"
+#include "protocol/messages/api_versions.h"
 #include "protocol/messages/list_offsets.h"
 #include "sim/sim_world.h"
 
@@ -20,7 +21,7 @@ struct ScriptedBroker : sim::Process, ScriptedNode {
 
 struct BrokerLinkTest : testing::Test {
   BrokerLinkTest() {
-    silent.serves = working.serves = {{protocol::ApiKey::kListOffsets, {4, 4}}};
+    silent.serves = working.serves = {{protocol::ListOffsetsRequest::kApiKey, {4, 4}}};
     silent.on_asked = [](const Asked&) {};
     working.on_asked = [](const Asked& asked) { asked.reply(protocol::ListOffsetsResponse{}); };
     world.add_node(
@@ -92,7 +93,7 @@ TEST_F(BrokerLinkTest, AWatchReportsABrokerOnlyIfItsProbeFailsToo) {
     }
     return reported;
   };
-  silent.serves.insert(silent.serves.end(), {protocol::ApiKey::kApiVersions, {0, 3}});
+  silent.serves.insert(silent.serves.end(), {protocol::ApiVersionsRequest::kApiKey, {0, 3}});
   client.post([&] {
     link =
         std::make_unique<BrokerLink>(BrokerLink::Parts{lane, watch, current, "INNER", "test"}, BrokerId(1));

@@ -6,6 +6,7 @@
 
 #include "base/endian.h"
 #include "protocol/codec.h"
+#include "protocol/messages/api_versions.h"
 
 namespace moldau::net {
 
@@ -27,7 +28,7 @@ Result<ServedVersions> read_served_versions(Buffer frame, int16_t asked) {
 std::optional<int16_t> older_api_versions(const protocol::ApiVersionsResponse& answer) {
   if (answer.error_code != static_cast<int16_t>(ErrorCode::kUnsupportedVersion)) return {};
   for (const auto& api : answer.api_keys)
-    if (api.api_key == static_cast<int16_t>(protocol::ApiKey::kApiVersions))
+    if (api.api_key == static_cast<int16_t>(protocol::ApiVersionsRequest::kApiKey))
       return std::min(api.max_version, kFirstApiVersions);
   return 0;
 }

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/backoff.h"
 #include "protocol/codec.h"
+#include "protocol/messages/api_versions.h"
 
 namespace moldau::net {
 
@@ -172,7 +173,7 @@ void PeerLink::ask_versions(int16_t version) {
   protocol::ApiVersionsRequest request;
   request.client_software_name = "moldau";
   request.client_software_version = software_version_;
-  protocol::Encoder out = begin(protocol::api_info(protocol::ApiKey::kApiVersions), version);
+  protocol::Encoder out = begin(protocol::api_info(protocol::ApiVersionsRequest::kApiKey), version);
   protocol::encode(request, version, out);
   finish(out, [version](PeerLink& self, io::IoResult<Buffer> frame) {
     self.on_versions(std::move(frame), version);

@@ -11,11 +11,10 @@ namespace {
 
 using namespace std::chrono_literals;
 using protocol::AllocateProducerIdsRequest;
-using protocol::ApiKey;
 
 TEST(PeersOverSockets, RequestsAndALostServer) {
   Script script;
-  script.serves = {{ApiKey::kAllocateProducerIds, {0, 0}}};
+  script.serves = {{protocol::AllocateProducerIdsRequest::kApiKey, {0, 0}}};
   script.on_asked = [](const Asked& asked) {
     protocol::AllocateProducerIdsResponse response;
     response.producer_id_start = asked.decode<AllocateProducerIdsRequest>().broker_epoch;

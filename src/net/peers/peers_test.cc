@@ -15,7 +15,6 @@ namespace {
 using namespace std::chrono_literals;
 using protocol::AllocateProducerIdsRequest;
 using protocol::AllocateProducerIdsResponse;
-using protocol::ApiKey;
 using protocol::BrokerHeartbeatRequest;
 
 // What the number that was asked comes back as.
@@ -33,7 +32,7 @@ struct SimScripted : sim::Process, ScriptedNode {
 class PeersTest : public ::testing::Test {
  protected:
   explicit PeersTest(uint64_t seed = 1) : world_({.seed = seed}) {
-    script_.serves = {{ApiKey::kAllocateProducerIds, {0, 0}}, {ApiKey::kBrokerHeartbeat, {0, 0}}};
+    script_.serves = {{protocol::AllocateProducerIdsRequest::kApiKey, {0, 0}}, {protocol::BrokerHeartbeatRequest::kApiKey, {0, 0}}};
     script_.on_asked = echo;
     server_ = &world_.add_node(
         "server", [this](io::Runtime& runtime) { return std::make_unique<SimScripted>(runtime, script_); });
@@ -136,7 +135,7 @@ TEST_F(PeersTest, AnOlderNodeIsAskedForItsVersionsAgain) {
 
 TEST_F(PeersTest, TheNewestCommonVersionIsSpoken) {
   std::vector<int16_t> versions;
-  script_.serves[ApiKey::kBrokerHeartbeat] = {0, 1};
+  script_.serves[protocol::BrokerHeartbeatRequest::kApiKey] = {0, 1};
   script_.on_asked = [&](const Asked& asked) {
     versions.push_back(asked.version);
     asked.reply(protocol::BrokerHeartbeatResponse{});
@@ -154,7 +153,7 @@ TEST_F(PeersTest, TheNewestCommonVersionIsSpoken) {
 }
 
 TEST_F(PeersTest, ARequestThatTheOtherEndDoesNotServeIsRefusedAndTheOthersGoOn) {
-  script_.serves = {{ApiKey::kAllocateProducerIds, {0, 0}}};
+  script_.serves = {{protocol::AllocateProducerIdsRequest::kApiKey, {0, 0}}};
   open();
   std::optional<Error> refused;
   on_client([&] {

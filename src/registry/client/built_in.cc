@@ -12,7 +12,7 @@ bool has_built_in_registry(client::Cluster& cluster) {
   const auto broker = cluster.reachable();
   const auto versions = broker ? cluster.versions_of(*broker) : std::unexpected(broker.error());
   return !versions || std::ranges::any_of((**versions)->finalized_features, [](const auto& feature) {
-    return feature.name == protocol::feature_of_own_api(protocol::ApiKey::kCallRegistry) &&
+    return feature.name == protocol::feature_of_own_api(protocol::CallRegistryRequest::kApiKey) &&
            feature.max_version_level > 0;
   });
 }

@@ -4,6 +4,10 @@
 
 #include <algorithm>
 
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
+#include "protocol/messages/fetch.h"
 #include "sim/cluster/fault_limits.h"
 #include "sim/whole/half_dead_node.h"
 #include "sim/whole/stalled_disks.h"
@@ -337,8 +341,7 @@ void ClusterFaults::break_name(Node& node) {
 }
 
 void ClusterFaults::delay_responses(Node& node) {
-  using enum protocol::ApiKey;
-  constexpr std::array kKeys{kAlterPartition, kBrokerHeartbeat, kBrokerRegistration, kFetch};
+  constexpr std::array kKeys{protocol::AlterPartitionRequest::kApiKey, protocol::BrokerHeartbeatRequest::kApiKey, protocol::BrokerRegistrationRequest::kApiKey, protocol::FetchRequest::kApiKey};
   const Duration how_long = ms(1000 + dice_.below(4000));
   c_.ill(node, how_long + 2s);
   delay_responses_to(node, kKeys.at(dice_.below(kKeys.size())), how_long);
@@ -363,7 +366,7 @@ void ClusterFaults::outlive_isr_change(Node& node) {
   const Crash how = may_lose_power(c_, node) ? Crash::kPowerLoss : Crash::kProcessKill;
   for (Node& each : c_.nodes()) c_.ill(each, kUnderWay + 1s);
   c_.world().network().stall(until, [](int, const io::Endpoint& to, std::string_view written) {
-    return is_controller_request(protocol::ApiKey::kAlterPartition, to, written);
+    return is_controller_request(protocol::AlterPartitionRequest::kApiKey, to, written);
   });
   c_.crash(node, how);
   c_.start(node);

@@ -1,4 +1,5 @@
 // ClusterFaults: outages of all brokers, and lost disks.
+#include "protocol/messages/assign_replicas_to_dirs.h"
 #include "sim/cluster/fault_limits.h"
 #include "sim/whole/cluster_faults.h"
 
@@ -55,7 +56,7 @@ void ClusterFaults::replace_disk(Node& node) {
   c_.rare().met("fault: a disk is wiped");
   c_.wipe(node);
   if (dice_.chance(70))
-    delay_responses_to(node, protocol::ApiKey::kAssignReplicasToDirs, std::chrono::seconds(15));
+    delay_responses_to(node, protocol::AssignReplicasToDirsRequest::kApiKey, std::chrono::seconds(15));
 }
 
 // The broker fetches, and the controller refuses it in every ISR. Other brokers drop out once, and must get back in without it.
@@ -67,7 +68,7 @@ void ClusterFaults::withhold_directory_report(Node& node) {
       c_.world().now() + std::chrono::seconds(45),
       [this, host = node.machine->host()](int from, const io::Endpoint& to, std::string_view written) {
         return withholds_reports_ && from == host &&
-               is_controller_request(protocol::ApiKey::kAssignReplicasToDirs, to, written);
+               is_controller_request(protocol::AssignReplicasToDirsRequest::kApiKey, to, written);
       });
   c_.wipe(node);
   c_.start(node);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/fetch.h"
 #include "raft/driver/raft_driver.h"
 #include "sim/whole/cluster_stage.h"
 #include "sim/whole/scenarios.h"
@@ -212,7 +214,7 @@ void old_records_commit_without_new_ones(ClusterStage& s) {
 void leader_dies_during_shrink(ClusterStage& s, bool committed) {
   const Roles r = roles_of(s);
   const Instant arrival = s.now() + 8s;
-  if (!committed) s.delay_requests(r.leader, protocol::ApiKey::kAlterPartition, arrival);
+  if (!committed) s.delay_requests(r.leader, protocol::AlterPartitionRequest::kApiKey, arrival);
   s.cut(r.leader, r.laggard);
   s.await("the leader proposes to shrink", [&] { return s.proposes(r.leader); });
   if (committed)
@@ -235,7 +237,7 @@ void proposal_in_flight_binds(ClusterStage& s) {
   s.cut_from_controllers(r.leader);
   expect_clean_winner(s, r.holder);
   const Instant arrival = s.now() + 8s;
-  s.delay_requests(r.holder, protocol::ApiKey::kAlterPartition, arrival);
+  s.delay_requests(r.holder, protocol::AlterPartitionRequest::kApiKey, arrival);
   s.heal_to_controllers(r.leader);
   s.await("the new leader proposes", [&] { return s.proposes(r.holder); });
   s.cut(r.holder, r.leader);
@@ -255,7 +257,7 @@ void dead_member_stops_commits(ClusterStage& s) {
   s.run_for(500ms);
   s.kill(r.leader);
   const Instant arrival = s.now() + 7s;
-  for (const int id : {r.laggard, r.holder}) s.delay_requests(id, protocol::ApiKey::kAlterPartition, arrival);
+  for (const int id : {r.laggard, r.holder}) s.delay_requests(id, protocol::AlterPartitionRequest::kApiKey, arrival);
   s.await_election();
   const int64_t epoch_start = s.log_end(s.leader());
   s.expect("the dead leader has a longer log", s.log_end(r.leader) > epoch_start);
@@ -273,7 +275,7 @@ void proposal_outlives_its_broker(ClusterStage& s) {
   s.kill(r.holder);
   s.await("the leader is alone", [&] { return s.partition().isr.size() == 1; });
   const Instant arrival = s.now() + 8s;
-  s.delay_requests(r.leader, protocol::ApiKey::kAlterPartition, arrival);
+  s.delay_requests(r.leader, protocol::AlterPartitionRequest::kApiKey, arrival);
   s.start(r.laggard);
   s.await("the leader proposes the follower", [&] { return s.proposes(r.leader); });
   const BrokerEpoch proposed = s.registration(r.laggard).epoch;
@@ -325,7 +327,7 @@ void controller_fails_at(ClusterStage& s, ElectionStep step) {
 // The holder sends heartbeats, but gets no metadata and so doesn't learn of the fence.
 void holder_has_old_metadata(ClusterStage& s) {
   const Roles r = stall_a_follower(s);
-  s.delay_requests(r.holder, protocol::ApiKey::kFetch, s.now() + 7s);
+  s.delay_requests(r.holder, protocol::FetchRequest::kApiKey, s.now() + 7s);
   s.run_for(1s);
   s.kill(r.leader);
   s.expect_no_leader_for(3s);

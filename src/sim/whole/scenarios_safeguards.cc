@@ -1,7 +1,11 @@
 // Scenarios that leave one safeguard on its own. In random runs, another one nearly always acts first.
 #include <algorithm>
 
+#include "protocol/messages/assign_replicas_to_dirs.h"
 #include "protocol/messages/controller_registration.h"
+#include "protocol/messages/end_txn.h"
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/list_offsets.h"
 #include "raft/driver/raft_driver.h"
 #include "sim/clients/blocking_call.h"
 #include "sim/invariants/coverage.h"
@@ -35,7 +39,7 @@ Instant replace_disk_unreported(ClusterStage& s, int broker) {
   s.kill(broker);
   s.await("the slack falls to 0", [&] { return s.partition().slack == 0; });
   const Instant arrival = s.now() + 15s;
-  s.delay_requests(broker, protocol::ApiKey::kAssignReplicasToDirs, arrival);
+  s.delay_requests(broker, protocol::AssignReplicasToDirsRequest::kApiKey, arrival);
   s.cluster().wipe(s.node(broker));
   s.start(broker);
   const int64_t committed = s.committed_end();
@@ -134,7 +138,7 @@ void old_copy_leads(ClusterStage& s) {
   if (const PagedBytes* last = disk.content(marker)) copy->overwrite(marker, *last);
   disk.mount("/data", *copy);
   // With both followers down, nobody can know that its log end is stale.
-  delay_requests_to_brokers(s, protocol::ApiKey::kListOffsets, 15s);
+  delay_requests_to_brokers(s, protocol::ListOffsetsRequest::kApiKey, 15s);
   s.start(kBrokerWithOldCopy);
   s.await("the old copy leads", [&] { return s.leader() == kBrokerWithOldCopy; });
   s.resume_producers();
@@ -159,9 +163,9 @@ int64_t count_markers(ClusterStage& s) {
 // EndTxn arrives once no fetch is waiting any longer, so the coordinator cannot commit its decision.
 void markers_wait_for_the_decision(ClusterStage& s) {
   s.await("transactions end", [&] { return count_markers(s) > 20; });
-  delay_requests_to_brokers(s, protocol::ApiKey::kEndTxn, 1500ms);
+  delay_requests_to_brokers(s, protocol::EndTxnRequest::kApiKey, 1500ms);
   s.run_for(700ms);
-  delay_requests_to_brokers(s, protocol::ApiKey::kFetch, 1500ms);
+  delay_requests_to_brokers(s, protocol::FetchRequest::kApiKey, 1500ms);
   s.run_for(700ms);
   const int64_t markers = count_markers(s);
   s.expect_for(700ms, "no marker precedes the commit of its decision",

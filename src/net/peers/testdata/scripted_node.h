@@ -98,7 +98,7 @@ class ScriptedConnection : public std::enable_shared_from_this<ScriptedConnectio
     if (protocol::request_header_version(protocol::api_info(key), version) >= 2) in.skip_tagged_part();
     const size_t body = in.position();
     Asked asked{key, version, correlation_id, std::move(frame), body, shared_from_this()};
-    if (key == protocol::ApiKey::kApiVersions) return answer_versions(asked);
+    if (key == protocol::ApiVersionsRequest::kApiKey) return answer_versions(asked);
     script_.on_asked(std::move(asked));
   }
   void answer_versions(Asked& asked) {

@@ -134,17 +134,17 @@ inline void DirectPeer::send(ports::PeerRequest request) {
                      this_network->carry(to, self, [settle, reply](Servers, io::Lane&) { settle(reply); });
                    };
                    switch (key) {
-                     case protocol::ApiKey::kFetch: return fetch(servers, lane, body, version, answer);
-                     case protocol::ApiKey::kFetchSnapshot:
+                     case protocol::FetchRequest::kApiKey: return fetch(servers, lane, body, version, answer);
+                     case protocol::FetchSnapshotRequest::kApiKey:
                        return fetch_snapshot(servers, lane, body, version, answer);
-                     case protocol::ApiKey::kVote: return vote(servers, lane, body, version, answer);
-                     case protocol::ApiKey::kBeginQuorumEpoch:
+                     case protocol::VoteRequest::kApiKey: return vote(servers, lane, body, version, answer);
+                     case protocol::BeginQuorumEpochRequest::kApiKey:
                        return begin(servers, lane, body, version, answer);
-                     case protocol::ApiKey::kEndQuorumEpoch: return end(servers, lane, body, version, answer);
-                     case protocol::ApiKey::kUpdateRaftVoter:
+                     case protocol::EndQuorumEpochRequest::kApiKey: return end(servers, lane, body, version, answer);
+                     case protocol::UpdateRaftVoterRequest::kApiKey:
                        return update_voter(servers, lane, body, version, answer);
-                     case protocol::ApiKey::kApiVersions: return api_versions(version, answer);
-                     case protocol::ApiKey::kDescribeQuorum: return describe_quorum(servers, version, answer);
+                     case protocol::ApiVersionsRequest::kApiKey: return api_versions(version, answer);
+                     case protocol::DescribeQuorumRequest::kApiKey: return describe_quorum(servers, version, answer);
                      default: ADD_FAILURE() << "nobody sends that";
                    }
                  });

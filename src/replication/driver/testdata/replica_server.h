@@ -27,7 +27,7 @@ class ReplicaServer {
     protocol::Decoder in(frame);
     const auto head = protocol::decode_request_header(in);
     ASSERT(head.has_value(), "the frame has a header");
-    if (head->api->key == protocol::ApiKey::kFetch)
+    if (head->api->key == protocol::FetchRequest::kApiKey)
       fetch(in, head->header.request_api_version, std::move(answer));
     else
       list(in, head->header.request_api_version, std::move(answer));
