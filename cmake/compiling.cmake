@@ -6,7 +6,6 @@
 set(MOLDAU_COLD_FLAGS "" CACHE STRING "a cheaper optimisation level for tests and cold code")
 option(MOLDAU_WARM_IS_COLD "compile the controller, the coordinators and other code outside the data path as cold code" OFF)
 set(MOLDAU_UNITY_SIZE 32 CACHE STRING "at most this many files of a library are compiled as one")
-option(MOLDAU_MERGE_FOLDERS "one library for each top-level folder and kind of code, and one test program" ON)
 set(CMAKE_UNITY_BUILD OFF)
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
 

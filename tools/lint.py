@@ -15,68 +15,15 @@ from clang_tidy import check_clang_tidy
 from console_checks import check_console, format_console
 from doc_links import check_links
 from duration_rule import check_durations
+from layer_rules import check_layers
 from progress import showing
-from structure_rules import check_class_sizes, check_folder_cycles
+from structure_rules import check_class_sizes
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SRC = ROOT / "src"
 MAX_LINES = 800
 MAX_FILES = 40
-IMPURE = re.compile(r"<(thread|mutex|atomic|shared_mutex|condition_variable|filesystem|random|chrono|fstream|"
-                    r"unistd\.h|fcntl\.h|sys/.*|pthread\.h|time\.h|ctime)>")
-PURE_EXCEPTIONS = {"base/time.h": {"chrono"}}  # types only: no clock is read
-HIDDEN = re.compile(r"<(fmt/.*|gtest/.*)>")
 TYPE = re.compile(r"^(?:class|struct|union|enum class) ([\w:]+)\b[^;]*\{")
-INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"([^"]+)"|(<[^>]+>))')
-
-
-def layers():
-    table = {}
-    for line in (ROOT / "layers.txt").read_text().splitlines():
-        if line.startswith("#") or not line.strip():
-            continue
-        folder, kind, *uses = line.split()
-        table[folder] = (kind, {u for u in uses if u != "-"})
-    return table
-
-
-def folder_of(path, table):
-    """The layer of a path below src/: the longest folder that layers.txt names."""
-    parts = pathlib.PurePosixPath(path).parent.parts
-    for n in range(len(parts), 0, -1):
-        if "/".join(parts[:n]) in table:
-            return "/".join(parts[:n])
-    return None
-
-
-def check_includes(path, table, findings):
-    relative = path.relative_to(SRC).as_posix()
-    folder = folder_of(relative, table)
-    if folder is None:
-        findings.append(f"src/{relative}: its folder is not in layers.txt")
-        return
-    kind, uses = table[folder]
-    outside = re.search(r"_(test|fuzz|bench)\.cc$", relative) or "/testdata/" in relative
-    for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
-        match = INCLUDE.match(line)
-        if not match:
-            continue
-        quoted, system = match.groups()
-        where = f"src/{relative}:{number}"
-        if quoted:
-            target = folder_of(quoted, table)
-            if target and target != folder and target not in uses and not outside:
-                findings.append(f"{where}: {folder} may not include from {target} ({quoted})")
-        elif kind == "pure" and IMPURE.match(system) and not outside:
-            if IMPURE.match(system).group(1) not in PURE_EXCEPTIONS.get(relative, ()):
-                findings.append(f"{where}: {folder} is pure and may not include {system}")
-        if system and system.startswith("<boost/asio") and folder != "io/posix":
-            findings.append(f"{where}: {system}: only io/posix knows Asio; others use io/")
-        for library, owner in (("<boost/beast", "http"), ("<boost/json", "base/json")):
-            if system and system.startswith(library) and folder != owner and not outside:
-                findings.append(f"{where}: {system}: use the headers of {owner}/")
-        if system and path.suffix == ".h" and HIDDEN.match(system) and not outside and folder != "io/posix":
-            findings.append(f"{where}: {system} in a header; keep it in the .cc file")
 
 
 def check_names(findings):
@@ -162,14 +109,12 @@ def main():
         fix_format()
         format_console()
         new_files.forget_deleted_files()
-    table, findings = layers(), []
-    for path in sorted(SRC.rglob("*")):
-        if path.suffix in (".cc", ".h"):
-            check_includes(path, table, findings)
-            findings += check_durations(path.relative_to(SRC).as_posix(), path.read_text(errors="replace"))
+    sources = {path.relative_to(SRC).as_posix(): path.read_text(errors="replace") for path in sorted(SRC.rglob("*")) if path.suffix in (".cc", ".h")}
+    findings = check_layers((ROOT / "layers.txt").read_text(), sources)
+    for path, text in sources.items():
+        findings += check_durations(path, text)
     check_names(findings)
-    findings += check_folder_cycles({folder: uses for folder, (_, uses) in table.items()})
-    findings += check_class_sizes({path.relative_to(SRC).as_posix(): path.read_text(errors="replace") for path in SRC.rglob("*") if path.suffix in (".cc", ".h")})
+    findings += check_class_sizes(sources)
     check_sizes(findings)
     check_tests(findings)
     with showing("clang-format"):

@@ -24,7 +24,8 @@ QUICK_WORKERS = min(3 * CORES, 16)  # most cases only wait
 SLOW_WORKERS = min(2 * CORES, 6)    # many start JVMs, which need CPU and up to 3 GB a case
 PART_LIMIT_S = 5400
 BACKGROUND_LIMIT_S = 3 * PART_LIMIT_S  # such a part may get hardly any CPU until the others have ended
-SIMULATION = r"^sim_(whole_)?test/(ClusterRunTest\.NoInvariant|SlowCluster|(Slow)?ForcedFeature)"
+SIMULATION = r"^sim_test/(ClusterRunTest\.NoInvariant|SlowCluster|(Slow)?ForcedFeature)"
+SIMULATED_CLUSTERS = "^sim_test"
 SLOW_SIMULATION = r"^sim_test/Slow(Cluster|ForcedFeature)"
 # Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
 MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
@@ -159,15 +160,15 @@ def checks_tests() -> Part:
 def run_quick(run: Run) -> None:
     if not run.part(build("release", "moldau", "loadgen", "call_counter")):
         return
-    if run.parts(console_unit_tests(), cases("cases", "not long and not alone and not full", QUICK_WORKERS), background=build("release", "all")):
-        run.part(ctest("unit tests", "release", exclude=[SIMULATION, "/Slow", *long_tests.unit_test_patterns()]))
+    if run.parts(console_unit_tests(), cases("cases", "not long and not alone and not full", QUICK_WORKERS), background=build("release", "quick_tests")):
+        run.part(ctest("unit tests", "release", exclude=[SIMULATED_CLUSTERS, "/Slow", *long_tests.unit_test_patterns()]))
     run.part(cases("cases that run alone", "alone and not long and not full", 0))
 
 
 def run_long(run: Run) -> None:
     if not run.part(build("release", "all", "loadgen", "call_counter")):
         return
-    run.part(ctest("long unit tests", "release", "|".join(long_tests.unit_test_patterns())))
+    run.part(ctest("long unit tests", "release", "|".join([SIMULATED_CLUSTERS, *long_tests.unit_test_patterns()]), [SIMULATION, "/Slow"]))
     run.parts(cases("long cases", "long and not alone and not full", QUICK_WORKERS), background=ctest("simulation", "release", SIMULATION, ["/Slow"]))
     run.part(cases("long cases that run alone", "alone and long and not full", 0))
 
@@ -202,7 +203,7 @@ def run_sanitized_units(run: Run) -> None:
         return
     # scale_test.cc replaces operator new and delete with malloc and free, but not their nothrow forms.
     units = {"ASAN_OPTIONS": f"{SHORT_STACKS}:alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "5"}
-    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
+    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "QuorumSearch"], environment=units))
 
 
 def run_sanitized_cases(run: Run, slow: bool = False) -> None:
@@ -226,11 +227,6 @@ SLOW_STAGES = {"slow-units": run_slow_units, "slow-cases": run_slow_cases, "upgr
 STAGES: dict[str, Callable[[Run], None]] = {**SLOW_STAGES, "sanitized-units": run_sanitized_units, "sanitized-cases": run_sanitized_cases}
 
 
-def test_binary(name: str) -> str:
-    """The release preset has one binary for each top-level folder: log_test also has the tests of log_repair_test."""
-    return next((f"{folder.name}_test" for folder in (ROOT / "src").iterdir() if name.startswith(f"{folder.name}_")), name)
-
-
 def run_named(run: Run, name: str, slow: bool) -> None:
     flags = ["--all"] if slow else []
     if name == "check":
@@ -243,9 +239,8 @@ def run_named(run: Run, name: str, slow: bool) -> None:
         if run.part(build("asan", "fuzzers")):
             run.part(fuzzing(flags))
     elif name.endswith("_test"):
-        binary = test_binary(name)
-        if run.part(build("release", binary)):
-            run.part(ctest(binary, "release", f"^{binary}/", [] if slow else ["/Slow"]))
+        if run.part(build("release", name)):
+            run.part(ctest(name, "release", f"^{name}/", [] if slow else ["/Slow"]))
     elif run.part(build("release", "moldau")):
         if name in FOLDERS:
             run.parts(pytest(name, "not alone and not pipeline", SLOW_WORKERS, FOLDERS[name], *flags),

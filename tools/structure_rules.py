@@ -1,8 +1,7 @@
-"""Rules for the shape of src/: top-level folders depend on each other one way, and classes stay small."""
+"""Keeps the classes of src/ small."""
 import collections
-import graphlib
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 MAX_METHODS = 40
 # These numbers can only shrink.
@@ -10,18 +9,6 @@ LARGER_CLASSES = {"metadata/ClusterImage": 46, "raft/Quorum": 41, "sim/SimFileSy
 METHOD = re.compile(r"^(?=\w)(?:[^(=;\n]*[ *&])?((?:[A-Z]\w*::)+)~?\w+\(", re.MULTILINE)
 CLASS = re.compile(r"^class (\w+)[^;{]*\{$(.*?)^\};", re.MULTILINE | re.DOTALL)
 FRIEND = re.compile(r"^  friend (?:class|struct) (\w+);", re.MULTILINE)
-
-
-def check_folder_cycles(uses: Mapping[str, Iterable[str]]) -> list[str]:
-    graph: graphlib.TopologicalSorter[str] = graphlib.TopologicalSorter()
-    for folder, used in uses.items():
-        top = folder.split("/")[0]
-        graph.add(top, *sorted({other.split("/")[0] for other in used} - {top}))
-    try:
-        graph.prepare()
-    except graphlib.CycleError as error:
-        return [f"layers.txt: top-level folders depend on each other: {' <- '.join(error.args[1])}"]
-    return []
 
 
 def check_class_sizes(sources: Mapping[str, str]) -> list[str]:

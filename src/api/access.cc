@@ -46,7 +46,7 @@ bool admit_before_loading(const Services& services, Call& call, AccessRule rule)
     call.refuse({ErrorCode::kUnknownServerError, "The authorizer has not loaded the ACLs yet."});
   } else {  // the broker that forwarded it tries again
     call.refuse({key == protocol::DescribeQuorumRequest::kApiKey ? ErrorCode::kNotLeaderOrFollower
-                                                          : ErrorCode::kNotController});
+                                                                 : ErrorCode::kNotController});
   }
   return false;
 }

@@ -30,7 +30,9 @@ bool is_for_another_node(const Services& services, const Call& call) {
 }
 
 bool is_token_change(protocol::ApiKey key) {
-  return key == protocol::CreateDelegationTokenRequest::kApiKey || key == protocol::RenewDelegationTokenRequest::kApiKey || key == protocol::ExpireDelegationTokenRequest::kApiKey;
+  return key == protocol::CreateDelegationTokenRequest::kApiKey ||
+         key == protocol::RenewDelegationTokenRequest::kApiKey ||
+         key == protocol::ExpireDelegationTokenRequest::kApiKey;
 }
 
 // A client that is disconnected instead would retry until its timeout, without a reason.
@@ -40,7 +42,8 @@ bool is_missing_in_first_release(protocol::ApiKey key) {
 
 // A change is made even if its client has closed the connection.
 bool is_read_only(protocol::ApiKey key) {
-  return key == protocol::DescribeQuorumRequest::kApiKey || key == protocol::ListPartitionReassignmentsRequest::kApiKey;
+  return key == protocol::DescribeQuorumRequest::kApiKey ||
+         key == protocol::ListPartitionReassignmentsRequest::kApiKey;
 }
 
 void reply_unchanged(Call& call, Result<ports::KeptAny> response) {

@@ -68,11 +68,13 @@ std::optional<int32_t> sent_throttle_time(const protocol::ApiInfo& api,
 
 TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
   // In these, Kafka's handlers check something else than its own marks say.
-  const std::set marked_but_for_operators{protocol::DescribeQuorumRequest::kApiKey, protocol::UpdateFeaturesRequest::kApiKey,
+  const std::set marked_but_for_operators{protocol::DescribeQuorumRequest::kApiKey,
+                                          protocol::UpdateFeaturesRequest::kApiKey,
                                           protocol::WriteTxnMarkersRequest::kApiKey};
-  const std::set unmarked_but_between_nodes{protocol::FetchRequest::kApiKey, protocol::FetchSnapshotRequest::kApiKey,
-                                            protocol::ControllerRegistrationRequest::kApiKey, protocol::AssignReplicasToDirsRequest::kApiKey,
-                                            protocol::UpdateRaftVoterRequest::kApiKey};
+  const std::set unmarked_but_between_nodes{
+      protocol::FetchRequest::kApiKey, protocol::FetchSnapshotRequest::kApiKey,
+      protocol::ControllerRegistrationRequest::kApiKey, protocol::AssignReplicasToDirsRequest::kApiKey,
+      protocol::UpdateRaftVoterRequest::kApiKey};
   for_each_route([&](ListenerKind kind, const Route& route, const protocol::ApiInfo& api) {
     const bool required = route.access.on_cluster() == AclOperation::kClusterAction;
     const bool expected = api.cluster_action ? !marked_but_for_operators.contains(api.key)
@@ -83,7 +85,8 @@ TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
 }
 
 TEST(Routes, OnlyTheStartOfAConnectionIsOpenToAnyone) {
-  const std::set open{protocol::ApiVersionsRequest::kApiKey, protocol::SaslHandshakeRequest::kApiKey, protocol::SaslAuthenticateRequest::kApiKey};
+  const std::set open{protocol::ApiVersionsRequest::kApiKey, protocol::SaslHandshakeRequest::kApiKey,
+                      protocol::SaslAuthenticateRequest::kApiKey};
   for_each_route([&](ListenerKind, const Route& route, const protocol::ApiInfo& api) {
     EXPECT_EQ(route.access.is_open(), open.contains(api.key)) << api.name;
   });
@@ -136,7 +139,8 @@ TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
 
 TEST(Routes, ARefusedProduceWithoutAcksClosesTheConnection) {
   TestBench bench;
-  call_on(bench, protocol::api_info(protocol::ProduceRequest::kApiKey), 9).refuse(protocol::ProduceRequest{.acks = 0}, {});
+  call_on(bench, protocol::api_info(protocol::ProduceRequest::kApiKey), 9)
+      .refuse(protocol::ProduceRequest{.acks = 0}, {});
   EXPECT_EQ(bench.outcome(0).kind, Outcome::Kind::kClosed);
 }
 

@@ -41,7 +41,8 @@ bool is_follower_fetch(const Call& call) {
 
 bool is_node_request(const Call& call, AccessRule rule) {
   switch (call.api().key) {
-    case protocol::FetchRequest::kApiKey: return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
+    case protocol::FetchRequest::kApiKey:
+      return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
     case protocol::AddPartitionsToTxnRequest::kApiKey: return call.version() >= 4;
     case protocol::WriteTxnMarkersRequest::kApiKey: return true;
     default: return rule.on_cluster() == AclOperation::kClusterAction;

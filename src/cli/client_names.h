@@ -1,7 +1,7 @@
 // Lets the commands use the names of the Kafka client without a prefix. Only cli/ does so.
 #pragma once
-#include "client/admin/configs.h"
 #include "client/cluster.h"
+#include "operations/admin/configs.h"
 
 namespace moldau::cli {
 using namespace client;

@@ -3,9 +3,9 @@
 #include <map>
 
 #include "cli/commands.h"
-#include "client/admin/disk_space.h"
-#include "client/admin/overview.h"
-#include "client/admin/text_reports.h"
+#include "operations/admin/disk_space.h"
+#include "operations/admin/overview.h"
+#include "operations/admin/text_reports.h"
 #include "protocol/messages/describe_quorum.h"
 
 namespace moldau::cli {

@@ -3,9 +3,9 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/commands.h"
-#include "client/admin/config_keys.h"
-#include "client/admin/configs.h"
 #include "config/ignored_keys.h"
+#include "operations/admin/config_keys.h"
+#include "operations/admin/configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {

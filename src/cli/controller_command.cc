@@ -8,9 +8,9 @@
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
-#include "client/admin/active_controller.h"
-#include "client/admin/controller_reports.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/active_controller.h"
+#include "operations/admin/controller_reports.h"
 
 namespace moldau::cli {
 namespace {

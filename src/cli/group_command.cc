@@ -7,11 +7,11 @@
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "cli/times.h"
-#include "client/admin/group_figures.h"
 #include "client/groups.h"
 #include "client/share_offsets.h"
 #include "client/topics.h"
 #include "config/suggestion.h"
+#include "operations/admin/group_figures.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/offset_delete.h"
 

@@ -6,8 +6,8 @@
 #include <charconv>
 
 #include "cli/times.h"
-#include "client/admin/offset_reset.h"
 #include "client/share_offsets.h"
+#include "operations/admin/offset_reset.h"
 
 namespace moldau::cli {
 namespace {

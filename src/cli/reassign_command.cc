@@ -12,11 +12,11 @@
 #include "cli/reassign_load.h"
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
-#include "client/admin/assignments.h"
-#include "client/admin/reassign_plan.h"
-#include "client/admin/reassignments.h"
-#include "client/admin/throttles.h"
-#include "client/admin/transfer.h"
+#include "operations/admin/assignments.h"
+#include "operations/admin/reassign_plan.h"
+#include "operations/admin/reassignments.h"
+#include "operations/admin/throttles.h"
+#include "operations/admin/transfer.h"
 
 namespace moldau::cli {
 namespace {

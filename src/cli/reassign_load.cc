@@ -8,9 +8,9 @@
 #include <ostream>
 #include <ranges>
 
-#include "client/admin/configs.h"
 #include "config/cluster_keys.h"
 #include "config/value.h"
+#include "operations/admin/configs.h"
 
 namespace moldau::cli {
 namespace {

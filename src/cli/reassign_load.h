@@ -1,7 +1,7 @@
 // The parts of `moldau reassign` that concern load: --by with its options, and the cost at the end of a plan.
 #pragma once
 #include "cli/command_line.h"
-#include "client/admin/load_plan.h"
+#include "operations/admin/load_plan.h"
 
 namespace moldau::cli {
 

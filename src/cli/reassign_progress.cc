@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <set>
 
-#include "client/admin/controller_reports.h"
-#include "client/admin/throttles.h"
+#include "operations/admin/controller_reports.h"
+#include "operations/admin/throttles.h"
 
 namespace moldau::cli {
 namespace {

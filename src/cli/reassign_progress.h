@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "cli/session.h"
-#include "client/admin/reassign_plan.h"
-#include "client/admin/reassignments.h"
+#include "operations/admin/reassign_plan.h"
+#include "operations/admin/reassignments.h"
 
 namespace moldau::cli {
 

@@ -32,10 +32,11 @@ constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 // Requests for any broker that do no harm if they arrive twice.
 bool is_repeatable(int16_t key) {
   using protocol::ApiKey;
-  constexpr ApiKey kRepeatable[] = {protocol::MetadataRequest::kApiKey,        protocol::FindCoordinatorRequest::kApiKey,
-                                    protocol::InitProducerIdRequest::kApiKey,  protocol::DescribeClusterRequest::kApiKey,
-                                    protocol::DescribeConfigsRequest::kApiKey, protocol::ListPartitionReassignmentsRequest::kApiKey,
-                                    protocol::AlterMirrorRequest::kApiKey};
+  constexpr ApiKey kRepeatable[] = {
+      protocol::MetadataRequest::kApiKey,        protocol::FindCoordinatorRequest::kApiKey,
+      protocol::InitProducerIdRequest::kApiKey,  protocol::DescribeClusterRequest::kApiKey,
+      protocol::DescribeConfigsRequest::kApiKey, protocol::ListPartitionReassignmentsRequest::kApiKey,
+      protocol::AlterMirrorRequest::kApiKey};
   return std::ranges::find(kRepeatable, static_cast<ApiKey>(key)) != std::end(kRepeatable);
 }
 
@@ -195,9 +196,9 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
       continue;
     }
     out[i] = Answer{{}, api, *version, *q.to};
-    batch.push_back(
-        {*q.to, encode(q, *version), q.answered,
-         api->key == protocol::JoinGroupRequest::kApiKey ? "JoinGroup (the group is rebalancing)" : api->name});
+    batch.push_back({*q.to, encode(q, *version), q.answered,
+                     api->key == protocol::JoinGroupRequest::kApiKey ? "JoinGroup (the group is rebalancing)"
+                                                                     : api->name});
     index.push_back(i);
   }
   auto answers = wire_.exchange(std::move(batch), limit);

@@ -7,12 +7,12 @@
 #include <future>
 
 #include "base/escape.h"
+#include "client/registry/records/record_serde.h"
 #include "cmd/console_clients.h"
 #include "config/value.h"
 #include "console/routes.h"
 #include "metadata/schemas_topic.h"
 #include "ports/registry.h"
-#include "registry/records/record_serde.h"
 #include "security/authorizer/configuration.h"
 #include "server/options/security_options.h"
 

@@ -76,9 +76,8 @@ Result<NodeBackup> fetch_backup(client::Cluster& cluster) {
   if (error != ErrorCode::kNone && error != ErrorCode::kInvalidRequest)
     return std::unexpected(client::answer_error("the backup", reply->error_code, reply->error_message));
   if (reply->report.empty())
-    return fail(
-        ErrorCode::kUnsupportedVersion,
-        "this broker is Apache Kafka. Use another one, or --config on a stopped node");
+    return fail(ErrorCode::kUnsupportedVersion,
+                "this broker is Apache Kafka. Use another one, or --config on a stopped node");
   auto backup = decode_backup(reply->report);
   if (!backup) return invalid_config("the broker's backup " + backup.error().message);
   return backup;

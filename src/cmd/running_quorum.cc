@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "client/admin/active_controller.h"
 #include "client/socket_wire.h"
 #include "cmd/version.h"
 #include "io/posix/posix_runtime.h"
+#include "operations/admin/active_controller.h"
 
 namespace moldau::cmd {
 

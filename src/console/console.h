@@ -17,11 +17,11 @@
 #include "console/gate/guards.h"
 #include "console/gate/sessions.h"
 #include "console/routes.h"
+#include "formats/serde/serde.h"
 #include "http/server/handler.h"
 #include "http/server/router.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "registry/serde/serde.h"
 
 namespace moldau::audit {
 class AuditLog;

@@ -47,7 +47,8 @@ Status check_release(const Features& features) {
   for (const auto& f : features)
     if (f.name == kMoldauFeature && f.max_supported_version < kLastReleaseLevel)
       return fail(ErrorCode::kUnsupportedVersion,
-                  "It runs a release of Moldau before 0.5, which cannot be in one cluster with this release. Upgrade all "
+                  "It runs a release of Moldau before 0.5, which cannot be in one cluster with this release. "
+                  "Upgrade all "
                   "nodes to 0.5 first. Or stop all nodes, and start them all with this release.");
   return {};
 }

@@ -55,10 +55,10 @@ TEST_F(OtherReleases, TieringNeedsAStoreOnEveryMoldauBroker) {
   };
   register_broker(1, kThisReleaseLevel);
   EXPECT_TRUE(refusal().starts_with("Tiered Storage functionality is disabled"));
-  write(protocol::RegisterBrokerRecord{.broker_id = 2,
-                                       .features = {{kMoldauFeature, 0, kThisReleaseLevel},
-                                                    {kTieredStoreFeature, 0, 1}}},
-        3);
+  write(
+      protocol::RegisterBrokerRecord{
+          .broker_id = 2, .features = {{kMoldauFeature, 0, kThisReleaseLevel}, {kTieredStoreFeature, 0, 1}}},
+      3);
   EXPECT_TRUE(refusal().starts_with("Broker 1 has no tiered storage"));
   register_broker(1, 0);
   EXPECT_EQ(refusal(), "");

@@ -52,7 +52,7 @@ inline constexpr int16_t kMoldauMetadataVersion = 1000;  // moldau-1.0-IV0
 inline constexpr int16_t kClusterIdRecordType = 1000;
 
 // The levels of moldau.version. A node registers with the highest one that it supports, and Apache Kafka's nodes with none.
-inline constexpr int16_t kMoldauVersion = 1;  // the first that runs at kMoldauMetadataVersion
+inline constexpr int16_t kMoldauVersion = 1;     // the first that runs at kMoldauMetadataVersion
 inline constexpr int16_t kLastReleaseLevel = 9;  // of release 0.5; the controller refuses nodes below it
 inline constexpr int16_t kThisReleaseLevel = 9;
 

@@ -32,7 +32,8 @@ inline bool all_registered_run_moldau(const ClusterImage& image, const ReplicaLi
 }
 
 inline bool has_several_registered(const ClusterImage& image, const ReplicaList& replicas) {
-  return std::ranges::count_if(replicas.raw(), [&](int32_t id) { return image.broker(BrokerId(id)) != nullptr; }) > 1;
+  return std::ranges::count_if(replicas.raw(),
+                               [&](int32_t id) { return image.broker(BrokerId(id)) != nullptr; }) > 1;
 }
 
 // Whether the partition has the rules of docs/internals/elections.md and conflicts.md, and not Kafka's. Controllers register only
@@ -40,8 +41,9 @@ inline bool has_several_registered(const ClusterImage& image, const ReplicaList&
 inline bool has_moldau_rules(const ClusterImage& image, const PartitionRegistration& partition) {
   if (image.feature_level(kQuorumAcksFeature) > 0) return true;
   bool all = image.controllers().size() > 0;
-  image.controllers().for_each(
-      [&](BrokerId, const ControllerRegistration& controller) { all = all && runs_moldau(controller.features); });
+  image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
+    all = all && runs_moldau(controller.features);
+  });
   return all && all_registered_run_moldau(image, partition.replicas);
 }
 

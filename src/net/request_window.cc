@@ -3,7 +3,6 @@
 
 #include <utility>
 
-
 namespace moldau::metrics {
 
 void RequestWindow::update(Counters of_all_lanes, Instant now) {

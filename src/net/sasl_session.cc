@@ -104,7 +104,8 @@ void SaslSession::handle(api::Request request, api::Responder responder) {
   if (state_ == State::kExchange) return handle_token({std::move(request.frame), std::move(responder)});
   if (has_api_key(request.frame, protocol::SaslHandshakeRequest::kApiKey))
     return handle_handshake({std::move(request.frame), std::move(responder)});
-  if (state_ == State::kVersionsOrHandshake && has_api_key(request.frame, protocol::ApiVersionsRequest::kApiKey))
+  if (state_ == State::kVersionsOrHandshake &&
+      has_api_key(request.frame, protocol::ApiVersionsRequest::kApiKey))
     return handle_versions(std::move(request), std::move(responder));
   fail(std::move(responder),
        fmt::format(
@@ -133,7 +134,8 @@ void SaslSession::handle_in_session(api::Request request, api::Responder respond
 void SaslSession::handle_versions(api::Request request, api::Responder responder) {
   // A client that is ahead of this node repeats the request in an older version.
   const auto version = load_be<int16_t>(request.frame.data() + 2);
-  if (version <= protocol::api_info(protocol::ApiVersionsRequest::kApiKey).last_stable) state_ = State::kHandshake;
+  if (version <= protocol::api_info(protocol::ApiVersionsRequest::kApiKey).last_stable)
+    state_ = State::kHandshake;
   request.before_authentication = true;
   shared_.handler.handle(std::move(request), std::move(responder));
 }

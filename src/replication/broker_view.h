@@ -12,7 +12,7 @@ struct BrokerStanding {
   BrokerEpoch epoch{-1};
   bool fenced = false;
   bool shutting_down = false;
-  std::string rack = {};            // empty: none
+  std::string rack = {};     // empty: none
   bool runs_moldau = false;  // metadata/peers.h
 };
 

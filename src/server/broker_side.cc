@@ -374,8 +374,7 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
     heartbeat.want_fence = true;
   }
   // It is also sent to a controller that is not registered, because without a comparison the broker trusts its own clock.
-  if (!controller || runs_moldau(controller->features))
-    heartbeat.clock_ms = home_.clock().wall_ms();
+  if (!controller || runs_moldau(controller->features)) heartbeat.clock_ms = home_.clock().wall_ms();
   // A broker that cannot follow the metadata log would not learn that it has been elected.
   if (!heartbeat.want_shut_down && !options_.is_only_voter() &&
       parts_.disks.metadata_blocked_for() >= from_ms(options_.integer("broker.session.timeout.ms")))

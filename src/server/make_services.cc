@@ -60,8 +60,9 @@ Result<admin::NodeReports::Writer> controller_report(const ReportParts& parts,
 admin::TrafficSample lane_traffic(const ReportParts& parts, size_t lane) {
   ASSERT(parts.broker, "only broker listeners accept requests for the traffic");
   const metrics::ProduceTraffic& produced = parts.broker->partitions().lane(lane).host()->traffic;
-  return {produced.records, produced.bytes, parts.services.fetch_counters[lane].total().bytes,
-          parts.clients.sample(lane).apis[static_cast<int16_t>(protocol::ProduceRequest::kApiKey)].total_time};
+  return {
+      produced.records, produced.bytes, parts.services.fetch_counters[lane].total().bytes,
+      parts.clients.sample(lane).apis[static_cast<int16_t>(protocol::ProduceRequest::kApiKey)].total_time};
 }
 
 }  // namespace

@@ -3,7 +3,8 @@ import clang_tidy
 import new_files
 import pytest
 from duration_rule import check_durations
-from structure_rules import check_class_sizes, check_folder_cycles
+from layer_rules import check_layers
+from structure_rules import check_class_sizes
 
 
 def write(path, text):
@@ -92,9 +93,18 @@ def test_constant_duration_is_accepted(code):
     assert check_durations("api/right.cc", code) == []
 
 
-def test_folders_may_not_depend_on_each_other_through_subfolders():
-    assert check_folder_cycles({"a/x": ["a", "b"], "b/y": ["b"]}) == []
-    assert len(check_folder_cycles({"a/x": ["b"], "b/y": ["a"]})) == 1
+@pytest.mark.parametrize(("path", "header", "finding"), [
+    ("b/driver/one.cc", '"a/one.h"', None),
+    ("b/one_test.cc", '"b/driver/one.h"', None),
+    ("a/one.cc", '"b/one.h"', "a may not include from b"),
+    ("b/one.cc", "<mutex>", "b is pure"),
+    ("b/one.cc", '"a/files/one.h"', "b is pure"),
+    ("b/disk/one.cc", '"b/driver/one.h"', "depend on each other"),
+    ("c/one.cc", "<string>", "not in layers.txt"),
+])
+def test_includes_are_held_to_the_layers(path, header, finding):
+    findings = check_layers("a pure: .\nb uses a   pure: .\n", {"b/driver/one.h": '#include "b/disk/one.h"', path: f"#include {header}"})
+    assert [finding in each for each in findings] == [True] * bool(finding)
 
 
 def test_methods_are_counted_across_files():

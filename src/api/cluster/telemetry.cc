@@ -23,7 +23,8 @@ telemetry::ClientIdentity telemetry_identity(const Call& call, Uuid instance) {
 }  // namespace
 
 bool is_telemetry(protocol::ApiKey key) {
-  return key == protocol::GetTelemetrySubscriptionsRequest::kApiKey || key == protocol::PushTelemetryRequest::kApiKey;
+  return key == protocol::GetTelemetrySubscriptionsRequest::kApiKey ||
+         key == protocol::PushTelemetryRequest::kApiKey;
 }
 
 void handle_get_telemetry_subscriptions(Services& services, Call call) {

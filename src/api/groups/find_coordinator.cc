@@ -123,8 +123,7 @@ void handle_find_coordinator(Services& services, Call call) {
   // The internal topic is created in this broker's name, and only for a client that may use it.
   const bool any_allowed = std::ranges::find(keys, ErrorCode::kNone, &CoordinatorKey::denial) != keys.end();
   io::Lane& lane = call.lane();
-  if (!any_allowed || services.image(lane).topic(type->topic))
-    return answer(services, call, type, keys);
+  if (!any_allowed || services.image(lane).topic(type->topic)) return answer(services, call, type, keys);
 
   auto respond = [&services, type, keys = std::move(keys)](Call& open) {
     answer(services, open, type, keys);

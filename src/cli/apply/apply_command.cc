@@ -14,7 +14,7 @@
 #include "cli/apply/yaml_tree.h"
 #include "cli/command_line.h"
 #include "cli/security/password_input.h"
-#include "client/access/unmatched.h"
+#include "operations/access/unmatched.h"
 
 namespace moldau::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
-#include "client/admin/config_keys.h"
+#include "operations/admin/config_keys.h"
 
 namespace moldau::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include "cli/client_names.h"
 #include "cli/registry/schema_file.h"
 #include "cli/report.h"
-#include "client/access/acls.h"
-#include "client/access/quotas.h"
-#include "client/access/users.h"
-#include "client/admin/configs.h"
 #include "metadata/topic_names.h"
+#include "operations/access/acls.h"
+#include "operations/access/quotas.h"
+#include "operations/access/users.h"
+#include "operations/admin/configs.h"
 
 namespace moldau::cli {
 

@@ -11,14 +11,14 @@
 #include "cli/quota/quota_command.h"
 #include "cli/registry/subjects.h"
 #include "cli/security/acl_selection.h"
-#include "client/access/unmatched.h"
-#include "client/admin/config_keys.h"
 #include "config/auto_heal.h"
 #include "config/cluster_keys.h"
 #include "config/suggestion.h"
 #include "config/tier/skipped_offsets.h"
 #include "config/value.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "operations/access/unmatched.h"
+#include "operations/admin/config_keys.h"
 #include "security/authorizer/host_pattern.h"
 
 namespace moldau::cli {

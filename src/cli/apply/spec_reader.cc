@@ -4,12 +4,12 @@
 
 #include "cli/apply/yaml_tree.h"
 #include "cli/usage/needed_acls.h"
-#include "client/admin/overview.h"
-#include "client/admin/reassignments.h"
+#include "client/registry/built_in.h"
 #include "client/topics.h"
 #include "config/keys.h"
+#include "operations/admin/overview.h"
+#include "operations/admin/reassignments.h"
 #include "protocol/messages/list_config_resources.h"
-#include "registry/client/built_in.h"
 
 namespace moldau::cli {
 namespace {

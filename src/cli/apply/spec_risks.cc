@@ -6,11 +6,11 @@
 
 #include "base/ascii.h"
 #include "cli/apply/yaml_tree.h"
-#include "client/access/unmatched.h"
-#include "client/admin/config_keys.h"
 #include "config/ignored_keys.h"
 #include "config/value.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "operations/access/unmatched.h"
+#include "operations/admin/config_keys.h"
 
 namespace moldau::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include "base/escape.h"
 #include "cli/command_line.h"
 #include "cli/operate/all_commands.h"
-#include "client/admin/config_keys.h"
-#include "client/admin/text_reports.h"
+#include "operations/admin/config_keys.h"
+#include "operations/admin/text_reports.h"
 
 namespace moldau::cli {
 namespace {

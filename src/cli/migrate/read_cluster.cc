@@ -7,10 +7,10 @@
 
 #include "base/ascii.h"
 #include "base/defaults.h"
-#include "client/admin/configs.h"
 #include "client/topics.h"
 #include "config/keys.h"
 #include "config/value.h"
+#include "operations/admin/configs.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/list_config_resources.h"
 

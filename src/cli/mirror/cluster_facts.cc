@@ -6,12 +6,12 @@
 #include <ranges>
 
 #include "cli/mirror/group_facts.h"
-#include "client/admin/configs.h"
 #include "client/topics.h"
 #include "config/resolution.h"
 #include "metadata/topic_names.h"
 #include "mirror/copied_configs.h"
 #include "mirror/source_view.h"
+#include "operations/admin/configs.h"
 
 namespace moldau::cli {
 namespace {

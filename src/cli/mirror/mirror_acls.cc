@@ -2,7 +2,7 @@
 
 #include "cli/mirror/cluster_facts.h"
 #include "cli/mirror/mirror_checks.h"
-#include "client/access/acls.h"
+#include "operations/access/acls.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
 
 namespace moldau::cli {

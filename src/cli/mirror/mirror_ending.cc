@@ -7,8 +7,8 @@
 #include "cli/mirror/group_facts.h"
 #include "cli/mirror/mirror_views.h"
 #include "cli/mirror/source_watch.h"
-#include "client/admin/configs.h"
 #include "client/topics.h"
+#include "operations/admin/configs.h"
 #include "protocol/messages/list_offsets.h"
 
 namespace moldau::cli {

@@ -4,8 +4,8 @@
 #include "admin/health/test_clusters.h"
 #include "cli/operate/election_scope.h"
 #include "cli/operate/voter_change.h"
-#include "client/admin/throttles.h"
-#include "client/operate/drain_step.h"
+#include "operations/admin/throttles.h"
+#include "operations/operate/drain_step.h"
 
 namespace moldau::cli {
 namespace {

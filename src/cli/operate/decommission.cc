@@ -5,9 +5,9 @@
 #include <map>
 #include <utility>
 
-#include "client/admin/throttles.h"
-#include "client/admin/transfer.h"
-#include "client/operate/drain.h"
+#include "operations/admin/throttles.h"
+#include "operations/admin/transfer.h"
+#include "operations/operate/drain.h"
 
 namespace moldau::cli {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "client/admin/configs.h"
-#include "client/operate/survey.h"
 #include "config/cluster_keys.h"
+#include "operations/admin/configs.h"
+#include "operations/operate/survey.h"
 
 namespace moldau::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <span>
 
 #include "cli/operate/elect_action.h"
-#include "client/admin/controller_reports.h"
+#include "operations/admin/controller_reports.h"
 
 namespace moldau::cli {
 namespace {

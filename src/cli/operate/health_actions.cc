@@ -8,14 +8,14 @@
 #include "admin/health/verdict.h"
 #include "cli/storage/storage_nodes.h"
 #include "cli/usage/needed_acls.h"
-#include "client/admin/configs.h"
-#include "client/admin/hanging_search.h"
-#include "client/admin/transaction_requests.h"
-#include "client/operate/survey.h"
 #include "config/cluster_keys.h"
 #include "config/ignored_keys.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/configs.h"
+#include "operations/admin/hanging_search.h"
+#include "operations/admin/transaction_requests.h"
+#include "operations/operate/survey.h"
 #include "protocol/messages/describe_configs.h"
 
 namespace moldau::cli {
@@ -120,11 +120,11 @@ void warn_of_retired_controllers(Session& session, const health::ClusterState& s
     older.insert(report.older_controllers.begin(), report.older_controllers.end());
   for (const int32_t id : older)
     if (!state.quorum.voter(id))
-      session.warn(fmt::format(
-          "warning: controller {0} is no voter, but is registered as Apache Kafka. That turns "
-          "off the protection against missing disks. If it has stopped for good, run "
-          "`moldau quorum remove {0} --unregister`",
-          id));
+      session.warn(
+          fmt::format("warning: controller {0} is no voter, but is registered as Apache Kafka. That turns "
+                      "off the protection against missing disks. If it has stopped for good, run "
+                      "`moldau quorum remove {0} --unregister`",
+                      id));
 }
 
 // No part of the verdict either: the leader aborts such a transaction after transaction.max.timeout.ms. The search needs every

@@ -7,8 +7,8 @@
 
 #include "cli/operate/voter_change.h"
 #include "client/endpoints.h"
-#include "client/operate/survey.h"
 #include "metadata/topic_names.h"
+#include "operations/operate/survey.h"
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/remove_raft_voter.h"

@@ -12,11 +12,11 @@
 
 #include "cli/command_line.h"
 #include "cli/usage/sizes.h"
-#include "client/access/quotas.h"
-#include "client/access/unmatched.h"
-#include "client/admin/assignments.h"
 #include "config/suggestion.h"
 #include "io/ip_address.h"
+#include "operations/access/quotas.h"
+#include "operations/access/unmatched.h"
+#include "operations/admin/assignments.h"
 #include "security/quota/client_quota.h"
 
 namespace moldau::cli {

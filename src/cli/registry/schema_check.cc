@@ -11,7 +11,7 @@
 #include "cli/registry/subjects.h"
 #include "cli/schemas/registry_choice.h"
 #include "cli/security/option_checks.h"
-#include "registry/compatibility.h"
+#include "formats/compatibility.h"
 
 namespace moldau::cli {
 namespace {

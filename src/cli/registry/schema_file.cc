@@ -7,9 +7,9 @@
 
 #include "base/ascii.h"
 #include "cli/security/option_checks.h"
-#include "registry/codec/schema_file.h"
-#include "registry/compatibility.h"
-#include "registry/protobuf/proto_files.h"
+#include "formats/codec/schema_file.h"
+#include "formats/compatibility.h"
+#include "formats/protobuf/proto_files.h"
 
 namespace moldau::cli {
 namespace {

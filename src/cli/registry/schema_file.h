@@ -1,7 +1,7 @@
 // A schema in local files, with the files that it refers to.
 #pragma once
 #include "cli/session.h"
-#include "registry/codec/codec.h"
+#include "formats/codec/codec.h"
 
 namespace moldau::cli {
 

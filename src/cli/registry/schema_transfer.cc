@@ -13,7 +13,7 @@
 #include "cli/registry/schema_actions.h"
 #include "cli/registry/subjects.h"
 #include "cli/schemas/registry_choice.h"
-#include "registry/codec/json_text.h"
+#include "formats/codec/json_text.h"
 
 namespace moldau::cli {
 namespace {

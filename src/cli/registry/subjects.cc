@@ -8,8 +8,8 @@
 #include "base/ascii.h"
 #include "base/quote.h"
 #include "cli/schemas/registry_choice.h"
-#include "registry/compatibility.h"
-#include "registry/protobuf/proto_files.h"
+#include "formats/compatibility.h"
+#include "formats/protobuf/proto_files.h"
 
 namespace moldau::cli {
 namespace {

@@ -1,8 +1,8 @@
 // What `moldau schema` and `moldau apply` do with a local schema and a subject.
 #pragma once
 #include "cli/session.h"
-#include "registry/client/registry_admin.h"
-#include "registry/codec/findings.h"
+#include "client/registry/registry_admin.h"
+#include "formats/codec/findings.h"
 
 namespace moldau::cli {
 

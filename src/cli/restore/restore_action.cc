@@ -8,9 +8,9 @@
 
 #include "cli/restore/restore_run.h"
 #include "cli/restore/store_bucket.h"
-#include "client/admin/configs.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/configs.h"
 
 namespace moldau::cli {
 namespace {

@@ -1,6 +1,6 @@
 // DecodedRecord: a record whose key and value are JSON, as far as they could be decoded.
 #pragma once
-#include "registry/serde/serde.h"
+#include "formats/serde/serde.h"
 
 namespace moldau::cli {
 

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "client/record_text.h"
-#include "registry/serde/serde.h"
+#include "formats/serde/serde.h"
 
 namespace moldau::cli {
 

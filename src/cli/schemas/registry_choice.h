@@ -1,7 +1,7 @@
 // Which schema registry a command uses: that of --schema-registry, of the context, of --command-config, or else the built-in one.
 #pragma once
 #include "cli/schemas/schema_options.h"
-#include "registry/client/connection.h"
+#include "client/registry/connection.h"
 
 namespace moldau::cli {
 

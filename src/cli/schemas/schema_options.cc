@@ -5,8 +5,8 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/schemas/registry_choice.h"
-#include "registry/client/built_in.h"
-#include "registry/records/record_serde.h"
+#include "client/registry/built_in.h"
+#include "client/registry/records/record_serde.h"
 
 namespace moldau::cli {
 namespace {

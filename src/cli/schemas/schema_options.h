@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "config/properties.h"
-#include "registry/serde/serde.h"
+#include "formats/serde/serde.h"
 
 namespace CLI {
 class App;

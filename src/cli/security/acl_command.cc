@@ -9,8 +9,8 @@
 #include "cli/security/acl_selection.h"
 #include "cli/security/option_checks.h"
 #include "cli/security/security_commands.h"
-#include "client/access/acls.h"
-#include "client/access/unmatched.h"
+#include "operations/access/acls.h"
+#include "operations/access/unmatched.h"
 
 namespace moldau::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "cli/security/option_checks.h"
 #include "cli/security/password_input.h"
 #include "cli/security/security_commands.h"
-#include "client/access/unmatched.h"
-#include "client/access/users.h"
+#include "operations/access/unmatched.h"
+#include "operations/access/users.h"
 
 namespace moldau::cli {
 namespace {

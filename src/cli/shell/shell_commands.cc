@@ -10,7 +10,7 @@
 #include "cli/shell/completion_scripts.h"
 #include "cli/shell/context_store.h"
 #include "client/endpoints.h"
-#include "registry/client/settings.h"
+#include "client/registry/settings.h"
 
 namespace moldau::cli {
 namespace {

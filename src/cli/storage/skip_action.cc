@@ -2,11 +2,11 @@
 
 #include "cli/storage/storage_actions.h"
 #include "cli/storage/storage_nodes.h"
-#include "client/admin/configs.h"
 #include "client/topics.h"
 #include "config/alteration.h"
 #include "config/tier/skipped_offsets.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/configs.h"
 
 namespace moldau::cli {
 namespace {

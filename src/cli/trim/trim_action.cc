@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "cli/times.h"
-#include "client/admin/replica_usage.h"
-#include "client/admin/trim.h"
 #include "config/value.h"
+#include "operations/admin/replica_usage.h"
+#include "operations/admin/trim.h"
 
 namespace moldau::cli {
 namespace {

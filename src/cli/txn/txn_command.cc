@@ -7,9 +7,9 @@
 #include <ostream>
 
 #include "cli/command_line.h"
-#include "client/admin/hanging_search.h"
-#include "client/admin/transaction_requests.h"
 #include "client/topics.h"
+#include "operations/admin/hanging_search.h"
+#include "operations/admin/transaction_requests.h"
 
 namespace moldau::cli {
 namespace {

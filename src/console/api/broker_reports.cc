@@ -8,9 +8,8 @@
 namespace moldau::console {
 
 std::unexpected<Error> lacks_report(std::string_view node, std::string_view subject) {
-  return fail(
-      ErrorCode::kUnsupportedVersion,
-      fmt::format("{} runs Apache Kafka, which does not report {}.", node, subject));
+  return fail(ErrorCode::kUnsupportedVersion,
+              fmt::format("{} runs Apache Kafka, which does not report {}.", node, subject));
 }
 
 std::unexpected<Error> report_denied() {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "client/admin/broker_requests.h"
 #include "client/topics.h"
 #include "console/api/warnings.h"
+#include "operations/admin/broker_requests.h"
 
 namespace moldau::console {
 

@@ -9,7 +9,7 @@
 
 #include "base/json/json.h"
 #include "client/cluster.h"
-#include "registry/serde/serde.h"
+#include "formats/serde/serde.h"
 
 namespace moldau {
 class ClusterImage;

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "base/cluster_metadata.h"
-#include "client/admin/disk_space.h"
 #include "console/api/handlers.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
 #include "metadata/cluster_image.h"
+#include "operations/admin/disk_space.h"
 #include "protocol/messages/describe_quorum.h"
 
 namespace moldau::console {

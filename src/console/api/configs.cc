@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "client/admin/configs.h"
 #include "config/defaults.h"
 #include "config/documentation.h"
 #include "config/ignored_keys.h"
@@ -15,6 +14,7 @@
 #include "metadata/defaults.h"
 #include "metadata/features.h"
 #include "metadata/peers.h"
+#include "operations/admin/configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::console {

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "client/admin/offset_reset.h"
 #include "client/share_offsets.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
 #include "console/api/topic_lookup.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/offset_reset.h"
 #include "protocol/messages/offset_commit.h"
 
 namespace moldau::console {

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 
-#include "client/admin/group_figures.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/partition_changes.h"
 #include "console/api/topic_lookup.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/group_figures.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/list_groups.h"
 

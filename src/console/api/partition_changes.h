@@ -5,10 +5,10 @@
 #include <span>
 #include <vector>
 
-#include "client/admin/reassignments.h"
 #include "client/groups.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
+#include "operations/admin/reassignments.h"
 
 namespace moldau::console {
 

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "client/admin/assignments.h"
-#include "client/admin/load_plan.h"
-#include "client/admin/throttles.h"
 #include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
 #include "console/api/topic_lookup.h"
+#include "operations/admin/assignments.h"
+#include "operations/admin/load_plan.h"
+#include "operations/admin/throttles.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::console {

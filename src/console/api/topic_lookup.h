@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "client/admin/overview.h"
 #include "client/topics.h"
 #include "console/api/call.h"
+#include "operations/admin/overview.h"
 
 namespace moldau::console {
 

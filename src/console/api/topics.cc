@@ -8,8 +8,6 @@
 #include <tuple>
 #include <unordered_map>
 
-#include "client/admin/configs.h"
-#include "client/admin/replica_lag.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
@@ -17,6 +15,8 @@
 #include "console/api/topic_tier.h"
 #include "console/api/warnings.h"
 #include "metadata/quorum_acks.h"
+#include "operations/admin/configs.h"
+#include "operations/admin/replica_lag.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/list_partition_reassignments.h"
 

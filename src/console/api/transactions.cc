@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <tuple>
 
-#include "client/admin/transaction_requests.h"
 #include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/transaction_requests.h"
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/list_transactions.h"
 

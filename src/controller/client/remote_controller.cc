@@ -103,7 +103,8 @@ void RemoteController::send_own(ports::ControllerCommand command) {
 
 void RemoteController::send_envelope(Buffer request, std::shared_ptr<const ports::Client> client,
                                      ports::ClientGone client_gone, ports::ForwardedAnswer done) {
-  ChannelRequest out{.key = protocol::EnvelopeRequest::kApiKey, .versions = protocol::EnvelopeRequest::kVersions};
+  ChannelRequest out{.key = protocol::EnvelopeRequest::kApiKey,
+                     .versions = protocol::EnvelopeRequest::kVersions};
   out.client_gone = std::move(client_gone);
   out.write = [request = std::move(request), client = std::move(client)](
                   int16_t version, protocol::Encoder& to) { write_envelope(request, *client, version, to); };

@@ -41,10 +41,10 @@ Status validate_quorum_opt_in(const ControllerView& view, ConfigResourceView res
         "unless "
         "the topic has its own quorum.required.acks.");
   if (const auto node = node_without_opt_in(view))
-    return invalid_config(fmt::format(
-        "Node {} runs Apache Kafka, which lacks quorum.acks.opt.in. Replace it first, or "
-        "unregister it if it is gone for good.",
-        node->value));
+    return invalid_config(
+        fmt::format("Node {} runs Apache Kafka, which lacks quorum.acks.opt.in. Replace it first, or "
+                    "unregister it if it is gone for good.",
+                    node->value));
   return {};
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-
 namespace moldau {
 
 bool DamageReports::add(const ClusterImage& image, const protocol::BrokerHeartbeatRequest& heartbeat) {

@@ -213,13 +213,11 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
       return plan_as<protocol::DeleteAclsRequest>(
           command, [&](const auto& request) { return plan_delete_acls(view, request, term.acl_index()); });
     case protocol::AlterUserScramCredentialsRequest::kApiKey:
-      return plan_as<protocol::AlterUserScramCredentialsRequest>(command, [&](const auto& request) {
-        return plan_scram_credentials(view, request);
-      });
+      return plan_as<protocol::AlterUserScramCredentialsRequest>(
+          command, [&](const auto& request) { return plan_scram_credentials(view, request); });
     case protocol::CreateDelegationTokenRequest::kApiKey:
       return plan_as<protocol::CreateDelegationTokenRequest>(command, [&](const auto& request) {
-        return plan_create_token(view, request, token_caller(term, command),
-                                 term.random());
+        return plan_create_token(view, request, token_caller(term, command), term.random());
       });
     case protocol::RenewDelegationTokenRequest::kApiKey:
       return plan_as<protocol::RenewDelegationTokenRequest>(command, [&](const auto& request) {
@@ -249,11 +247,12 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
       return plan_as<protocol::AssignReplicasToDirsRequest>(
           command, [&](const auto& request) { return plan_assign_replicas_to_dirs(view, request); });
     case protocol::ControllerRegistrationRequest::kApiKey:
-      return plan_as<protocol::ControllerRegistrationRequest>(
-          command, [&](const auto& request) {
+      return plan_as<protocol::ControllerRegistrationRequest>(command, [&](const auto& request) {
         auto plan = plan_controller_registration(view.image, request);
         if (!plan)  // a node of an old release logs only the code
-          logger.limited(io::Level::kWarn, "controller", fmt::format("refused to register controller {}: {}", request.controller_id, plan.error().message));
+          logger.limited(io::Level::kWarn, "controller",
+                         fmt::format("refused to register controller {}: {}", request.controller_id,
+                                     plan.error().message));
         return plan;
       });
     case protocol::UnregisterControllerRequest::kApiKey:

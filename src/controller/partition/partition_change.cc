@@ -99,8 +99,7 @@ Wish wish_of(const PartitionTarget& target) {
             target.isr.value_or(p.isr),
             {}};
   // Replicas that are being removed may have the best log.
-  const bool awaits_logs = p.is_reassigning() && !p.has_leader() &&
-                           target.compares_logs();
+  const bool awaits_logs = p.is_reassigning() && !p.has_leader() && target.compares_logs();
   if (!awaits_logs) complete_reassignment(target, wish);
   wish.elr = eligible_leaders(target, wish);
   return wish;

@@ -30,8 +30,7 @@ bool is_fuller_than_isr(const ControllerView& view, const TopicImage& topic,
   const auto with_space = std::ranges::count_if(partition.isr.raw(), [&](int32_t id) {
     const auto* disk = reported_disk(view, partition, BrokerId(id));
     // Apache Kafka's brokers never report, but leave the ISR when their disk is full.
-    return disk ? disk->usable_bytes / 2 >= disk->reserve_bytes
-                : !runs_moldau(view.image, BrokerId(id));
+    return disk ? disk->usable_bytes / 2 >= disk->reserve_bytes : !runs_moldau(view.image, BrokerId(id));
   });
   return with_space >= effective_min_isr(view.image, topic, partition, view.options);
 }

@@ -87,8 +87,9 @@ Status check_skipped_offsets(std::string_view topic, const TopicConfigs& configs
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     if (!runs_moldau(broker.features))
       ready =
-          invalid_config(fmt::format("Broker {} runs Apache Kafka, which lacks {}. Replace it first, or unregister it if it is gone for good.",
-id.value, config::kRemoteSkippedOffsets));
+          invalid_config(fmt::format("Broker {} runs Apache Kafka, which lacks {}. Replace it first, or "
+                                     "unregister it if it is gone for good.",
+                                     id.value, config::kRemoteSkippedOffsets));
   });
   return ready;
 }

@@ -36,8 +36,7 @@ class RecoveredImageTest : public testing::Test {
     replay(records[0]);
   }
   void register_broker(int32_t id, std::string_view feature) {
-    write(protocol::RegisterBrokerRecord{
-        .broker_id = id, .features = {{feature, 0, 1}}, .fenced = false});
+    write(protocol::RegisterBrokerRecord{.broker_id = id, .features = {{feature, 0, 1}}, .fenced = false});
   }
   void has_log(size_t node, int32_t epoch, int64_t end, Uuid topic = kOrders, int32_t index = 0) {
     nodes_[node - 1].logs.push_back(

@@ -37,9 +37,12 @@ class SourceLink {
   template <class Request>
   void ask(Request request, protocol::VersionRange versions, ports::OnReply<Request> done) {
     constexpr protocol::ApiKey kKey = Request::kApiKey;
-    static_assert(kKey == protocol::FetchRequest::kApiKey || kKey == protocol::ListOffsetsRequest::kApiKey || kKey == protocol::DescribeConfigsRequest::kApiKey || kKey == protocol::ListGroupsRequest::kApiKey ||
+    static_assert(kKey == protocol::FetchRequest::kApiKey || kKey == protocol::ListOffsetsRequest::kApiKey ||
+                  kKey == protocol::DescribeConfigsRequest::kApiKey ||
+                  kKey == protocol::ListGroupsRequest::kApiKey ||
                   kKey == protocol::OffsetFetchRequest::kApiKey);
-    send(std::move(request), versions, from_seconds(kKey == protocol::FetchRequest::kApiKey ? 30 : 10), std::move(done));
+    send(std::move(request), versions, from_seconds(kKey == protocol::FetchRequest::kApiKey ? 30 : 10),
+         std::move(done));
   }
   int64_t connections() const { return connections_; }  // so far
 

@@ -16,7 +16,8 @@ class LinkWatch::WatchedPeer final : public ports::Peer {
       : lane_(lane), progress_(std::move(progress)), peer_(std::move(peer)) {}
 
   void send(ports::PeerRequest request) override {
-    const int urgent = request.key == protocol::FetchRequest::kApiKey ? 0 : 1;  // a fetch may wait for records
+    const int urgent =
+        request.key == protocol::FetchRequest::kApiKey ? 0 : 1;  // a fetch may wait for records
     in_flight_ += urgent;
     if (urgent > 0) begin_wait();
     request.done = [this, urgent, done = std::move(request.done)](Result<ports::PeerReply> reply) mutable {

@@ -32,7 +32,8 @@ struct SimScripted : sim::Process, ScriptedNode {
 class PeersTest : public ::testing::Test {
  protected:
   explicit PeersTest(uint64_t seed = 1) : world_({.seed = seed}) {
-    script_.serves = {{protocol::AllocateProducerIdsRequest::kApiKey, {0, 0}}, {protocol::BrokerHeartbeatRequest::kApiKey, {0, 0}}};
+    script_.serves = {{protocol::AllocateProducerIdsRequest::kApiKey, {0, 0}},
+                      {protocol::BrokerHeartbeatRequest::kApiKey, {0, 0}}};
     script_.on_asked = echo;
     server_ = &world_.add_node(
         "server", [this](io::Runtime& runtime) { return std::make_unique<SimScripted>(runtime, script_); });

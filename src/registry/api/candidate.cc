@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include "base/quote.h"
+#include "formats/avro/normal_form.h"
+#include "formats/codec/json_text.h"
+#include "formats/compatibility.h"
+#include "formats/compile.h"
+#include "formats/protobuf/forms.h"
 #include "registry/api/handlers.h"
-#include "registry/avro/normal_form.h"
-#include "registry/codec/json_text.h"
-#include "registry/compatibility.h"
-#include "registry/compile.h"
-#include "registry/protobuf/forms.h"
 
 namespace moldau::registry {
 namespace {

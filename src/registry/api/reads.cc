@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <set>
 
+#include "formats/protobuf/forms.h"
 #include "registry/api/handlers.h"
-#include "registry/protobuf/forms.h"
 
 namespace moldau::registry {
 namespace {

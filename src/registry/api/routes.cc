@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "base/planted_bug.h"
+#include "formats/codec/json_text.h"
 #include "http/server/router.h"
 #include "registry/api/handlers.h"
-#include "registry/codec/json_text.h"
 
 namespace moldau::registry {
 namespace {

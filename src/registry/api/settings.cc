@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "formats/compatibility.h"
 #include "registry/api/handlers.h"
-#include "registry/compatibility.h"
 
 namespace moldau::registry {
 namespace {

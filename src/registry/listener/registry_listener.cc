@@ -1,8 +1,8 @@
 #include "registry/listener/registry_listener.h"
 
 #include "base/ascii.h"
+#include "formats/codec/codec.h"
 #include "registry/api/refusal.h"
-#include "registry/codec/codec.h"
 
 namespace moldau::registry {
 namespace {

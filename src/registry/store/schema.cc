@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "base/quote.h"
-#include "registry/avro/normal_form.h"
-#include "registry/codec/json_text.h"
-#include "registry/protobuf/forms.h"
+#include "formats/avro/normal_form.h"
+#include "formats/codec/json_text.h"
+#include "formats/protobuf/forms.h"
 
 namespace moldau::registry {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/json/json.h"
-#include "registry/codec/codec.h"
+#include "formats/codec/codec.h"
 
 namespace moldau::registry {
 

@@ -1,5 +1,5 @@
 #include "registry/store/store.h"
-#include "registry/codec/json_text.h"
+#include "formats/codec/json_text.h"
 
 #include <fmt/format.h>
 

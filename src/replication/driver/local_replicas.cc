@@ -1,8 +1,7 @@
-#include "metadata/peers.h"
 #include "replication/driver/local_replicas.h"
+#include "metadata/peers.h"
 
 #include <utility>
-
 
 namespace moldau {
 
@@ -25,7 +24,8 @@ bool LocalReplicas::depends_on_absent_disk(const TopicPartition& id) const {
 }
 
 const TopicOptions& LocalReplicas::options_of(const std::string& topic) {
-  if (!last_options_ || last_options_->first != topic) last_options_.emplace(topic, parts_.options_of(*image_, topic));
+  if (!last_options_ || last_options_->first != topic)
+    last_options_.emplace(topic, parts_.options_of(*image_, topic));
   return last_options_->second;
 }
 

@@ -162,8 +162,8 @@ void write_counts(PrometheusText& out, const Scrape& scrape, const BrokerSample&
             static_cast<int64_t>(sample.replicas_in_conflict));
   uint64_t forced = 0;
   for (const LaneSample& lane : sample.lanes) forced += lane.forced_truncations;
-  out.counter("moldau_forced_truncations_total",
-              "truncations of committed records beside Apache Kafka", forced);
+  out.counter("moldau_forced_truncations_total", "truncations of committed records beside Apache Kafka",
+              forced);
   out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "log directories that failed",
             static_cast<int64_t>(sample.offline_directories));
   out.gauge("kafka_controller_kafkacontroller_offlinepartitionscount",

@@ -42,7 +42,7 @@ struct ReplicaEvidence {
 // What the metadata says about the replica and its cluster.
 struct ReplicaStanding {
   bool replicated = false;
-  bool counted = false;  // it is in the ISR or the ELR
+  bool counted = false;    // it is in the ISR or the ELR
   bool has_peers = false;  // another replica's broker is registered
   bool has_moldau_rules = false;
 

@@ -1,8 +1,7 @@
-#include "metadata/peers.h"
 #include "server/probe/empty_disk.h"
+#include "metadata/peers.h"
 
 #include <fmt/format.h>
-
 
 namespace moldau::server {
 

@@ -34,8 +34,7 @@ class AppliedBrokers final : public BrokerView {
 class Search {
  public:
   explicit Search(const SearchBounds& bounds)
-      : bounds_(bounds),
-        controller_(bounds.replicas, bounds.k, static_cast<int8_t>(bounds.first_slack)) {}
+      : bounds_(bounds), controller_(bounds.replicas, bounds.k, static_cast<int8_t>(bounds.first_slack)) {}
 
   SearchResult run() && {
     SearchState first;

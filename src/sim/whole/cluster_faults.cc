@@ -341,7 +341,9 @@ void ClusterFaults::break_name(Node& node) {
 }
 
 void ClusterFaults::delay_responses(Node& node) {
-  constexpr std::array kKeys{protocol::AlterPartitionRequest::kApiKey, protocol::BrokerHeartbeatRequest::kApiKey, protocol::BrokerRegistrationRequest::kApiKey, protocol::FetchRequest::kApiKey};
+  constexpr std::array kKeys{protocol::AlterPartitionRequest::kApiKey,
+                             protocol::BrokerHeartbeatRequest::kApiKey,
+                             protocol::BrokerRegistrationRequest::kApiKey, protocol::FetchRequest::kApiKey};
   const Duration how_long = ms(1000 + dice_.below(4000));
   c_.ill(node, how_long + 2s);
   delay_responses_to(node, kKeys.at(dice_.below(kKeys.size())), how_long);

@@ -257,7 +257,8 @@ void dead_member_stops_commits(ClusterStage& s) {
   s.run_for(500ms);
   s.kill(r.leader);
   const Instant arrival = s.now() + 7s;
-  for (const int id : {r.laggard, r.holder}) s.delay_requests(id, protocol::AlterPartitionRequest::kApiKey, arrival);
+  for (const int id : {r.laggard, r.holder})
+    s.delay_requests(id, protocol::AlterPartitionRequest::kApiKey, arrival);
   s.await_election();
   const int64_t epoch_start = s.log_end(s.leader());
   s.expect("the dead leader has a longer log", s.log_end(r.leader) > epoch_start);

@@ -30,8 +30,7 @@ void SegmentSweeper::on_image() {
 bool SegmentSweeper::is_mine(const TopicPartition& partition, const RemoteSegment& segment) const {
   const PartitionRegistration* live = topic_.image().partition(partition);
   const BrokerId sweeper = live ? live->leader : topic_.leaders()[*topic_.shard_of(partition)].id;
-  return sweeper == parts_.self ||
-         (segment.broker == parts_.self && !runs_moldau(topic_.image(), sweeper));
+  return sweeper == parts_.self || (segment.broker == parts_.self && !runs_moldau(topic_.image(), sweeper));
 }
 
 void SegmentSweeper::plan() {

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 
-#include "client/access/acls.h"
 #include "console/api/access/denial.h"
 #include "console/api/access/handlers.h"
 #include "console/api/broker_reports.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
 #include "metadata/peers.h"
+#include "operations/access/acls.h"
 
 namespace moldau::console {
 namespace {

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <limits>
 
-#include "client/access/acls.h"
 #include "console/api/access/handlers.h"
 #include "console/api/group_reader.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
+#include "operations/access/acls.h"
 
 namespace moldau::console {
 namespace {

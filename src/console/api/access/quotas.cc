@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <cmath>
 
-#include "client/access/quotas.h"
 #include "console/api/access/denial.h"
 #include "console/api/access/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
+#include "operations/access/quotas.h"
 
 namespace moldau::console {
 namespace {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "client/access/users.h"
 #include "console/api/access/denial.h"
 #include "console/api/access/handlers.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
+#include "operations/access/users.h"
 
 namespace moldau::console {
 namespace {

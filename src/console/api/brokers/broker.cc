@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
 #include "base/cluster_metadata.h"
-#include "client/admin/text_reports.h"
 #include "console/api/broker_reports.h"
 #include "console/api/brokers/handlers.h"
 #include "console/api/topic_lookup.h"
 #include "metadata/peers.h"
+#include "operations/admin/text_reports.h"
 #include "protocol/messages/describe_log_dirs.h"
 
 namespace moldau::console {

@@ -4,11 +4,11 @@
 #include <array>
 #include <utility>
 
-#include "client/admin/throttles.h"
-#include "client/operate/drain.h"
 #include "console/api/brokers/handlers.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
+#include "operations/admin/throttles.h"
+#include "operations/operate/drain.h"
 
 namespace moldau::console {
 namespace {

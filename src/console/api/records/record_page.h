@@ -14,8 +14,8 @@
 
 #include "base/json/json.h"
 #include "console/api/warnings.h"
+#include "formats/serde/serde.h"
 #include "record/record.h"
-#include "registry/serde/serde.h"
 
 namespace moldau::console {
 

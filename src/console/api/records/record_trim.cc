@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
-#include "client/admin/trim.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
+#include "operations/admin/trim.h"
 
 namespace moldau::console {
 namespace {

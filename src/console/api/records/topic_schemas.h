@@ -10,7 +10,7 @@
 #include <string>
 
 #include "console/api/call.h"
-#include "registry/serde/serde.h"
+#include "formats/serde/serde.h"
 #include "security/authorizer/acl.h"
 
 namespace moldau::console {

@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "client/registry/built_in.h"
+#include "client/registry/registry_admin.h"
 #include "console/api/input.h"
 #include "console/api/schemas/handlers.h"
-#include "registry/client/built_in.h"
-#include "registry/client/registry_admin.h"
 
 namespace moldau::console {
 namespace {

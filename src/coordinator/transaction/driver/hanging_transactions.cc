@@ -96,9 +96,7 @@ void HangingTransactions::ask_coordinators() {
       brokers.insert(partition.leader);
     });
   }
-  const auto can_respond = [&](BrokerId id) {
-    return runs_moldau(*image_, id);
-  };
+  const auto can_respond = [&](BrokerId id) { return runs_moldau(*image_, id); };
   if (brokers.empty()) return scan_later();
   if (!std::ranges::all_of(brokers, can_respond)) {
     p_.channel.logger.limited(

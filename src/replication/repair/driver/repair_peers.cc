@@ -1,8 +1,7 @@
-#include "metadata/peers.h"
 #include "replication/repair/driver/repair_peers.h"
+#include "metadata/peers.h"
 
 #include <utility>
-
 
 namespace moldau {
 namespace {
