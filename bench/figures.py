@@ -288,8 +288,8 @@ def _recompression(codec):
 
 FIGURES = [
     Figure("first", "empty directory to the first acknowledged produce", "ms", _first_produce.of("ms"), at_most=100),
-    Figure("first-released", f"the same for the first release, {released.COMMITS['0.1']}", "ms", _first_produce.of("released"), group="first"),
-    Figure("first-ratio", "the same for this build", "times the first release", _first_produce.of("ratio"), at_most=1, group="first"),
+    Figure("first-released", f"the same for the last release, {released.COMMIT}", "ms", _first_produce.of("released"), group="first"),
+    Figure("first-ratio", "the same for this build", "times the last release", _first_produce.of("ratio"), at_most=1, group="first"),
     Figure("memory", "resident memory, idle", "MB", _idle_memory, at_most=20),
     Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)),
            share_of_kafka=1 / 4, shares_kafka=True),

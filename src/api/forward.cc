@@ -35,11 +35,6 @@ bool is_token_change(protocol::ApiKey key) {
          key == protocol::ExpireDelegationTokenRequest::kApiKey;
 }
 
-// A client that is disconnected instead would retry until its timeout, without a reason.
-bool is_missing_in_first_release(protocol::ApiKey key) {
-  return is_token_change(key) || key == protocol::AlterUserScramCredentialsRequest::kApiKey;
-}
-
 // A change is made even if its client has closed the connection.
 bool is_read_only(protocol::ApiKey key) {
   return key == protocol::DescribeQuorumRequest::kApiKey ||
@@ -63,9 +58,6 @@ void forward(Services& services, Call call) {
   services.forwarding->forward(open->context(), open->frame(), gone, [open](const Result<Buffer>& response) {
     if (response) return open->reply_encoded(*response);
     if (response.error().code != ErrorCode::kUnsupportedVersion) return open->refuse(response.error());
-    if (is_missing_in_first_release(open->api().key))
-      return open->refuse({ErrorCode::kUnsupportedVersion,
-                           "The active controller does not support this request. Upgrade all nodes first."});
     open->close(fmt::format("the controller cannot read the forwarded {} request of version {}",
                             open->api().name, open->version()));
   });

@@ -175,7 +175,7 @@ bool may_still_run(const ControllerView& view, const BrokerRegistration& existin
   return !same_directories || !view.sessions.is_silent_since_failover(existing.id, now);
 }
 
-// The replicas that have synced every record that the registered incarnation acknowledged (docs/internals/power-loss.md).
+// The replicas that have synced every record that the registered incarnation acknowledged (docs/internals/trusted-logs.md).
 ClusterIndex::Partitions synced_replicas(const ControllerView& view, const BrokerRegistration* existing,
                                          const protocol::BrokerRegistrationRequest& request) {
   ClusterIndex::Partitions synced;

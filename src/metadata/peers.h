@@ -36,7 +36,7 @@ inline bool has_several_registered(const ClusterImage& image, const ReplicaList&
                                [&](int32_t id) { return image.broker(BrokerId(id)) != nullptr; }) > 1;
 }
 
-// Whether the partition has the rules of docs/internals/elections.md and conflicts.md, and not Kafka's. Controllers register only
+// Whether the partition has the rules of docs/internals/elections.md and trusted-logs.md, and not Kafka's. Controllers register only
 // from metadata.version 3.7-IV0 on. No node of Kafka can run beside quorum.acks.version, whatever is still registered.
 inline bool has_moldau_rules(const ClusterImage& image, const PartitionRegistration& partition) {
   if (image.feature_level(kQuorumAcksFeature) > 0) return true;

@@ -86,7 +86,7 @@ struct FetchingReplica {
 // How often a fetch that waits checks whether its client has closed the connection.
 inline constexpr Duration kClientCheckInterval = std::chrono::seconds(1);
 
-// A fetch of another replica that repairs damage (docs/internals/repair.md).
+// A fetch of another replica that repairs damage (docs/internals/trusted-logs.md).
 enum class RepairFetch : int8_t {
   kNone = 0,
   kRead = 1,    // from any replica, up to its log end

@@ -1,4 +1,4 @@
-// How a replica defends committed records against a leader that lacks them (docs/internals/conflicts.md). Pure.
+// How a replica defends committed records against a leader that lacks them (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   DefendedRecords  a leader makes a follower truncate below its high watermark only if the metadata permits it, if damage or

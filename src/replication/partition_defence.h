@@ -1,4 +1,4 @@
-// PartitionDefence: what one replica knows about conflicts between its log and the others (docs/internals/conflicts.md). Pure.
+// PartitionDefence: what one replica knows about conflicts between its log and the others (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   AccusedLeader   a leader that has met a follower with a better log accepts no record in that leader epoch

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Installs Apache Kafka, every client and the releases into the cache directory, so that no case spends its time limit on that."""
+"""Installs Apache Kafka, every client and the last release into the cache directory, so that no case spends its time limit on that."""
 import pathlib
 import sys
 
@@ -15,5 +15,4 @@ if __name__ == "__main__":
         client.ready()
     streams_jars()
     debezium_jars()
-    for release in released.COMMITS:
-        released.program(release)
+    released.program()

@@ -29,7 +29,7 @@ def offsets(node, group):
 
 @case(full=True)
 def groups_stay_on_their_partitions_when_the_offsets_topic_grows(context):
-    """Only Kafka's controller, or that of an older release, lets it grow."""
+    """Only Kafka's controller lets it grow."""
     brokers = Cluster(context, [context.options.broker] * 2, "kafka", {"offsets.topic.num.partitions": "3"}).start().brokers
     create_on(brokers[1], OFFSETS, [1], [2], [1])
     create_on(brokers[1], "t", [1])

@@ -1,4 +1,4 @@
-// Moves leaderships from replicas with damaged records to in-sync replicas without (docs/internals/repair.md). Pure.
+// Moves leaderships from replicas with damaged records to in-sync replicas without (docs/internals/trusted-logs.md). Pure.
 #pragma once
 #include "controller/state/controller_view.h"
 

@@ -1,5 +1,5 @@
 // What the replicas' reports do to a partition: a conflict deposes its leader, and log ends elect the next one
-// (docs/internals/conflicts.md). Pure.
+// (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   consent to lose  a replica enters `may_truncate` only by an unclean election that was requested or configured

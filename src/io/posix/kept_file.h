@@ -1,4 +1,4 @@
-// The file in /dev/shm that outlasts a killed node (docs/internals/process-crashes.md).
+// The file in /dev/shm that outlasts a killed node (docs/internals/trusted-logs.md).
 #pragma once
 #include <string>
 

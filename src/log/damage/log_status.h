@@ -1,4 +1,4 @@
-// LogStatus: how far a replica's log can be trusted (docs/internals/replica-start.md). The manifest stores it.
+// LogStatus: how far a replica's log can be trusted (docs/internals/trusted-logs.md). The manifest stores it.
 //
 // A start, a withdrawn claim or a possibly missed reassignment lowers it. Only being in a leader's ISR raises it.
 #pragma once

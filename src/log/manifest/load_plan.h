@@ -1,4 +1,4 @@
-// What a start does with a log's directory (docs/internals/manifest.md). Pure.
+// What a start does with a log's directory (docs/internals/trusted-logs.md). Pure.
 //
 // The loader reads DirectoryFacts, takes the manifest or imports one, and then follows the LoadPlan.
 #pragma once

@@ -1,4 +1,4 @@
-// LogManifest: what a log's directory must contain (docs/internals/manifest.md). Pure.
+// LogManifest: what a log's directory must contain (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   LagsButNeverLies  it lists only bytes that were synced, and it stops listing them, durably, before they are removed or

@@ -1,5 +1,5 @@
 // StartVerdicts: gathers the evidence for judge_replica(), and holds what follows from the verdicts: the claim in the broker's
-// registration, and the losses that the controller must know before the broker is unfenced (docs/internals/replica-start.md).
+// registration, and the losses that the controller must know before the broker is unfenced (docs/internals/trusted-logs.md).
 // Owner: the control lane.
 //
 //   register with previous_epoch() and the synced replicas → on_registered() → judge() each replica → report its losses → settle() → on_unfenced()

@@ -1,5 +1,5 @@
 // CrashWitness: proves that a broker whose process crashed has lost no record, so that it registers as after a clean shutdown
-// (KIP-966). It keeps the broker epoch and each log's extent in io::KeptMemory. See docs/internals/process-crashes.md.
+// (KIP-966). It keeps the broker epoch and each log's extent in io::KeptMemory. See docs/internals/trusted-logs.md.
 //
 //   open: compare the files' sizes → register with claimed_epoch() → testify() for each replica → arm() once unfenced
 //

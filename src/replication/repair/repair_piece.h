@@ -1,4 +1,4 @@
-// Decides which part of another replica's response may replace damaged offsets (docs/internals/repair.md). Pure.
+// Decides which part of another replica's response may replace damaged offsets (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   SameHistory     a batch is taken only if it has this log's leader epoch at its offset, or both replicas know it as committed

@@ -1,4 +1,4 @@
-// ComparedClock: a broker's wall clock, checked against those of the other nodes (docs/internals/conflicts.md).
+// ComparedClock: a broker's wall clock, checked against those of the other nodes (docs/internals/trusted-logs.md).
 // One thread may set it while others read it.
 //
 // Invariants

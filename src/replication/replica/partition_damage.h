@@ -1,5 +1,5 @@
 // PartitionDamage: lists the damaged ranges of one replica with the state of their repair, and changes the log for a repair or a
-// skip (docs/internals/repair.md). The partition is paused meanwhile. Owner: the partition's lane.
+// skip (docs/internals/trusted-logs.md). The partition is paused meanwhile. Owner: the partition's lane.
 #pragma once
 #include <span>
 #include <string>

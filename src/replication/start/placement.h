@@ -1,5 +1,5 @@
 // What a broker does next with one replica's log, and in which log directory it creates one
-// (docs/internals/replica-start.md). Pure.
+// (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   one log for a name  a log is opened only when no other directory has its name, and no work on that name is under way

@@ -1,4 +1,4 @@
-// The status of a replica after a start (docs/internals/replica-start.md). Pure.
+// The status of a replica after a start (docs/internals/trusted-logs.md). Pure.
 //
 // Invariants
 //   complete is proven  it takes an accepted kind of stop, and a record of the log's end from outside the log that agrees

@@ -1,5 +1,5 @@
 // A section of the first log directory's NodeState: the topics of which this broker has synced every record that it has
-// acknowledged. See docs/internals/power-loss.md. The functions that take files or directories block.
+// acknowledged. See docs/internals/trusted-logs.md. The functions that take files or directories block.
 #pragma once
 #include <optional>
 #include <set>

@@ -1,4 +1,4 @@
-// SyncedTopics: keeps the SyncedFile in line with the topics' flush.messages. See docs/internals/power-loss.md.
+// SyncedTopics: keeps the SyncedFile in line with the topics' flush.messages. See docs/internals/trusted-logs.md.
 //
 // Invariants
 //   flushed before listed  a topic enters the file after its replicas sync every append, and each has been flushed since

@@ -4,7 +4,7 @@
 // takes all brokers down.
 //
 // With `bad_replica`, one broker also restarts with any prefix of its log and any high watermark, and claims a clean stop. The
-// followers then defend their records, and conflicts are reported (docs/internals/conflicts.md). In place of I3, Q1 and Q2:
+// followers then defend their records, and conflicts are reported (docs/internals/trusted-logs.md). In place of I3, Q1 and Q2:
 //   best present log  an election takes a complete replica, if an intact one is on an active broker
 //   one history       otherwise the leader may lack records; only then can another one be committed in their place
 //   consent to lose   no replica is permitted to truncate what it knows as committed

@@ -3,7 +3,6 @@ import json
 import signal
 import time
 
-from harness import released
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.admin_port import get
 from harness.batches import batch
@@ -255,19 +254,13 @@ def console_reports_before_controllers_register(context):
     assert "metadata.version 3.7" in refusal(cluster.brokers[1], "/controller", 501).message
 
 
-def make_older(node):
-    if node.kind == "moldau":
-        node.program = released.program()
-
-
-def check_older_controller_and_broker(context, kind):
-    cluster = Cluster(context, ["moldau", kind], controller=kind)
-    make_older(cluster.controller)
-    make_older(cluster.brokers[2])
+@case(full=True, within=300)
+def console_reports_with_a_kafka_controller(context):
+    cluster = Cluster(context, ["moldau", "kafka"], controller="kafka")
     cluster.formatted = False  # each node formats its directory with its own program
     node = cluster.start().brokers[1]
     assert refusal(node, "/controller", 501).message == (
-        f"The active controller, node {CONTROLLER_ID}, runs Apache Kafka or an older Moldau, which does not report its status.")
+        f"The active controller, node {CONTROLLER_ID}, runs Apache Kafka, which does not report its status.")
     traffic = eventually(node, "/traffic", lambda t: t["warnings"])
     assert [broker["id"] for broker in traffic["brokers"]] == [1] and "Broker 2 runs Apache Kafka" in traffic["warnings"][0], traffic
     eventually(node, "/health", lambda verdict: verdict["healthy"])
@@ -279,32 +272,11 @@ def check_older_controller_and_broker(context, kind):
     eventually(node, "/brokers/2/disks", lambda listed: listed["disks"])
 
 
-def check_older_broker_forwards(context, kind):
-    cluster = Cluster(context, [kind])
-    make_older(cluster.brokers[1])
+@case(full=True, within=300)
+def console_reports_through_a_kafka_broker(context):
+    cluster = Cluster(context, ["kafka"])
     cluster.formatted = False  # each node formats its directory with its own program
-    cluster.controller.format_arguments = released.FORMAT_ARGUMENTS
     cluster.start()
     assert eventually(cluster.controller, "/controller", lambda status: status["brokers"]["active"] == 1)["node_id"] == CONTROLLER_ID
     refusal(cluster.controller, "/controller/history", 404, topic="t", partition=0)
     refusal(cluster.controller, "/health", 501)
-
-
-@case(full=True, within=900)
-def console_reports_with_a_released_controller(context):
-    check_older_controller_and_broker(context, "moldau")
-
-
-@case(full=True, within=900)
-def console_reports_through_a_released_broker(context):
-    check_older_broker_forwards(context, "moldau")
-
-
-@case(full=True, within=300)
-def console_reports_with_a_kafka_controller(context):
-    check_older_controller_and_broker(context, "kafka")
-
-
-@case(full=True, within=300)
-def console_reports_through_a_kafka_broker(context):
-    check_older_broker_forwards(context, "kafka")

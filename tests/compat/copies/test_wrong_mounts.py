@@ -300,10 +300,9 @@ def test_a_rebuilt_replica_no_longer_counts_as_a_missing_disk(context):
     expect_served(cluster, "orders", acknowledged)
 
 
-def test_health_says_how_to_unregister_a_retired_older_controller(context):
+def test_health_says_how_to_unregister_a_retired_kafka_controller(context):
     cluster, broker, disk, _ = only_replica(context)
-    features = [{"name": "moldau.version", "min_supported_version": 0, "max_supported_version": 7}]
-    assert cluster.controller.call("ControllerRegistration", 0, {"controller_id": 9, "features": features})["error_code"] == 0
+    assert cluster.controller.call("ControllerRegistration", 0, {"controller_id": 9, "features": []})["error_code"] == 0
     advice = wait_until(lambda: re.search("`moldau (.* --unregister)`", moldau(cluster, "cluster", "health").stderr), PATIENCE_S, "the warning")
     moldau(cluster, *advice[1].split())
     broker.stop()

@@ -143,7 +143,7 @@ def test_a_group_moves_back_when_an_unsynced_log_loses_its_end(context, nodes):
 def test_a_cluster_changes_over_with_its_last_old_node_under_load(context, old):
     cluster = Cluster(context, ["kafka" if old == "kafka" else "moldau"] * 3, controller=None)
     for node in cluster.brokers.values():
-        node.program = released.program("0.5") if old == "0.5" else None
+        node.program = released.program() if old == "0.5" else None
     cluster.start()
     rdkafka.create(cluster, "orders", 3, replicas=3)
     rdkafka.create(cluster, "pair", 1, replicas=2)

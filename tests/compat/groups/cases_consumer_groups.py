@@ -3,10 +3,9 @@ import contextlib
 
 from clients.clients import CLIENTS
 from compat.clients.programs import assert_read, perform, records
-from harness import rdkafka, released
+from harness import rdkafka
 from harness.admin_port import group_series
 from harness.bodies_groups import join, joining, owning, subscription, sync
-from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
 from harness.commands import answer, moldau
@@ -161,18 +160,6 @@ def franz_go_resumes_with_the_consumer_protocol(context):
                             within=100, check=True).stdout.splitlines())
     assert_read(read, 300)
     assert group_types(broker) == {"g": "consumer"}
-
-
-@case(full=True, within=900)
-def a_node_of_the_first_release_gets_consumer_groups_by_an_upgrade(context):
-    broker = context.new_broker(QUICK, kind="moldau")
-    broker.program = released.program()
-    broker.start().stop()
-    broker.program = MOLDAU
-    broker.start()
-    assert heartbeat(broker, joining("g", "a", ["t"]))["error_code"] == UNSUPPORTED_VERSION
-    moldau(broker, "features", "upgrade", "--feature", "group.version=1")
-    wait_until(lambda: heartbeat(broker, joining("g", "a", ["t"]))["error_code"] == 0, 30, "the new level")
 
 
 @case(full=True, within=600)

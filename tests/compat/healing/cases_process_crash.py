@@ -3,11 +3,10 @@ import os
 import shutil
 
 from compat.replication.quorum_acks import produce, quorum_topic, start
-from harness import rdkafka, released
+from harness import rdkafka
 from harness.admin_port import metrics
-from harness.broker import MOLDAU
 from harness.cases import case
-from harness.cluster import Cluster, kill_together
+from harness.cluster import Cluster, kill_together, replacement_for
 from harness.commands import answer, moldau
 from harness.processes import run
 from harness.topics import create, create_on
@@ -138,21 +137,18 @@ def a_crash_is_clean_in_a_new_mount_namespace_and_unclean_after_a_remount(contex
 
 
 @case(full=True)
-def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
+def a_crash_is_unclean_if_kafka_ran_in_between(context):
     cluster, topic = Cluster(context, ["moldau"] * 2), context.topic()
     leader = cluster.brokers[1]
-    for node in cluster.nodes.values():
-        node.format_arguments = released.FORMAT_ARGUMENTS
     create(cluster.start(), topic, [1, 2])
     write(leader, topic)
     leader.kill9()
-    leader.program = released.program()
-    leader.start()
+    cluster.brokers[1] = replacement_for(context, leader, "kafka").start()
     cluster.in_sync(topic, 2)
     cluster.brokers[2].stop()
     cluster.in_sync(topic, 1)
-    leader.kill9()
-    leader.program = MOLDAU
+    cluster.brokers[1].kill9()
+    cluster.brokers[1] = leader
     expect_logs_to_be_compared(cluster, topic)
 
 

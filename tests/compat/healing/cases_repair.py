@@ -1,8 +1,8 @@
-"""Replicas repair each other's damaged batches (docs/internals/repair.md)."""
+"""Replicas repair each other's damaged batches (docs/internals/trusted-logs.md)."""
 import os
 import time
 
-from harness import bodies, released
+from harness import bodies
 from harness.admin_port import metrics
 from harness.batches import TRANSACTIONAL, batch, read_batches
 from harness.cases import case
@@ -249,14 +249,6 @@ def repair_from_follower(cluster):
 @case(full=True)
 def damage_is_repaired_from_apache_kafka(context):
     repair_from_follower(Cluster(context, ["moldau", "kafka"]))
-
-
-@case(full=True, within=1200)
-def damage_is_repaired_from_an_older_release(context):
-    cluster = Cluster(context, ["moldau"] * 2)
-    cluster.brokers[2].program = released.program()
-    cluster.controller.format_arguments = released.FORMAT_ARGUMENTS
-    repair_from_follower(cluster)
 
 
 @case(full=True)

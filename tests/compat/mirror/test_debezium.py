@@ -6,9 +6,7 @@ import pytest
 from clients.debezium import Database, Worker
 from compat.mirror.mirroring import Mirror, node
 from compat.transactions.transactional import PROPERTIES
-from harness import released
-from harness.broker import MOLDAU
-from harness.commands import moldau, receive
+from harness.commands import receive
 from harness.topics import knows
 from harness.waiting import wait_until
 
@@ -51,28 +49,3 @@ def test_a_connector_with_a_schema_history_moves_with_exact_results(context):
     worker = context.close_at_end(Worker(context.folder, mirror.target))
     database.execute("delete from shop.orders where id = 2")
     await_changes(mirror.target, worker, [*expected, ("d", {"id": 2, "price": 20, "note": None})])
-
-
-def test_a_null_record_lets_a_connector_start_after_a_move_with_release_0_4(context):
-    """The remedy of CHANGELOG.md."""
-    source = context.new_broker(PROPERTIES | AUTO_CREATION, folder="source").start()
-    database = context.close_at_end(Database(context.folder))
-    database.execute("create database shop; create table shop.orders (id int primary key); insert into shop.orders values (1)")
-    worker = context.close_at_end(Worker(context.folder, source))
-    worker.add_connector(database)
-    await_changes(source, worker, [("r", {"id": 1})])
-    database.execute("insert into shop.orders values (2)")
-    expected = [("r", {"id": 1}), ("c", {"id": 2})]
-    await_changes(source, worker, expected)
-    worker.close()
-
-    mirror = Mirror(context, source, node(context, "target", AUTO_CREATION, released.program("0.4"))).create()
-    mirror.until_equal()
-    mirror.run("promote")
-    mirror.target.stop()
-    mirror.target.program = MOLDAU
-    mirror.target.start()
-    moldau(mirror.target, "produce", "history", "--null-value", "null", input=b"null\n")
-    worker = context.close_at_end(Worker(context.folder, mirror.target))
-    database.execute("insert into shop.orders values (3)")
-    await_changes(mirror.target, worker, [*expected, ("c", {"id": 3})])

@@ -136,7 +136,7 @@ def test_the_api_server_accepts_pod_settings_and_a_name(release):
 
 @pytest.mark.parametrize("values", [{}, SECURED | {"config": {"ssl.key.password": "in a Secret"}}])
 def test_an_upgrade_from_the_released_chart(release, tmp_path, values):
-    run(["git", "-C", ROOT, "archive", "-o", tmp_path / "chart.tgz", f"{released.COMMITS['0.3']}:packaging/helm"], check=True)
+    run(["git", "-C", ROOT, "archive", "-o", tmp_path / "chart.tgz", f"{released.COMMIT}:packaging/helm"], check=True)
     release.apply(values | {"replicaCount": 5}, chart=tmp_path / "chart.tgz")
     assert "replicaCount" in release.refusal({})
     for change in ({"controllers": 1}, SEPARATE, {"clusterDomain": "other"}):

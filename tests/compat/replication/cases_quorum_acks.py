@@ -7,9 +7,8 @@ import time
 from compat.replication.quorum_acks import INVALID_REQUIRED_ACKS, NOT_ENOUGH_REPLICAS, QUORUM, TIMED_OUT
 from compat.replication.quorum_acks import awaited, produce, quorum_topic, start, transitions, wait_for_slack
 from compat.replication.traffic import Java, Librdkafka, nothing_is_lost
-from harness import rdkafka, released
+from harness import rdkafka
 from harness.admin_port import metrics
-from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster, kill_together, stalled
@@ -198,31 +197,6 @@ def s61_a_cluster_without_the_feature_gets_quorum_acks_by_an_upgrade_and_can_go_
         moldau(broker, "config", "alter", "broker", "default", "--delete", "quorum.required.acks")
         wait_for_slack(cluster, topic, 0)
         moldau(broker, "features", "disable", "--feature", "quorum.acks.version")
-
-
-@case(full=True, within=600)
-def a_cluster_of_the_first_release_gets_quorum_acks_by_a_rolling_restart(context):
-    cluster = Cluster(context, ["moldau"] * 3, formatted=False)
-    nodes = [cluster.controller, *cluster.brokers.values()]
-    for node in nodes:
-        node.program = released.program()
-    cluster.start()
-    broker, topic = cluster.brokers[1], context.topic()
-    create(cluster, topic, [1, 2, 3])
-    upgrade = ["features", "upgrade", "--feature", "quorum.acks.version=1"]
-    with nothing_is_lost(context, cluster, [topic]) as traffic:
-        for node in nodes:
-            assert moldau(broker, *upgrade, check=False).returncode == 1, "a node is not upgraded yet"
-            node.stop()
-            node.program = MOLDAU
-            node.start()
-            cluster.in_sync(topic, 3)
-            traffic.goes_on()
-        moldau(broker, *upgrade)
-        moldau(broker, "config", "alter", "topic", topic, "--set", "quorum.required.acks=2")
-        wait_for_slack(cluster, topic, 1)
-        cluster.brokers[cluster.partitions(topic)[0]["leader_id"]].kill9()
-        wait_until(lambda: elections(cluster) == {"clean": 1, "unclean": 0}, 30, "an election from log ends")
 
 
 def leader_dies_beside_a_stalled_follower(context, clients):

@@ -1,11 +1,11 @@
-"""moldau acl, moldau user and storage format --add-scram; the same with Kafka's tools; a cluster with the first release."""
+"""moldau acl, moldau user and storage format --add-scram; the same with Kafka's tools."""
 import os
 import pty
 import select
 import subprocess
 
 from compat.security.users import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, add_sasl_listener, moldau
-from harness import acls, released
+from harness import acls
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
@@ -170,20 +170,3 @@ def kafkas_tools_manage_acls_users_and_tokens(context):
     wait_until(lambda: run([MOLDAU, "topic", "list", *by_token]).returncode == 1, 30, "the token to be refused")
     tool("acls", admin, "--remove --force --topic orders")
     wait_until(lambda: not moldau(admin, "acl list")[0], 30, "the removal")
-
-
-@case(full=True)
-def users_wait_for_the_last_node_of_the_first_release(context):
-    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1)
-    old = cluster.brokers[2]
-    old.program = released.program()
-    cluster.brokers[1].format_arguments = released.FORMAT_ARGUMENTS
-    for node in cluster.brokers.values():
-        node.start()
-    at = ["-b", cluster.brokers[1].bootstrap]
-    assert "Broker 2 runs a release of Moldau" in moldau(at, "user set alice", 1, PASSWORD)[1]
-    old.stop()
-    old.program = MOLDAU
-    old.start()
-    moldau(at, "user set alice", stdin=PASSWORD)
-    wait_until(lambda: moldau(["-b", old.bootstrap], "user list")[0], 30, "the user on the upgraded broker")

@@ -125,7 +125,7 @@ def test_many_partitions_survive_a_power_loss_after_their_creation_and_after_a_s
 def test_small_and_large_synced_writes_survive_power_losses_across_rolls(context, kind, writer):
     node, partitions, sizes = context.new_broker(PROPERTIES), 80, itertools.cycle([100, 3000, 20_000, 100, 60_000, 9000, 200_000])
     context.close_at_end(LoopDisk(node, kind, megabytes=1000))
-    node.program = released.program(writer) if writer else MOLDAU
+    node.program = released.program() if writer else MOLDAU
     create_on(node.start(), "t", *[[1]] * partitions, configs=SYNCED | {"segment.bytes": str(1 << 20)})
     for _ in range(3):
         for partition in range(partitions):

@@ -167,15 +167,14 @@ def test_trimmed_records_stay_deleted_without_the_checkpoint(context):
 
 @pytest.mark.full
 @pytest.mark.timeout(5400)  # the first run builds the release
-@pytest.mark.parametrize("other", [*released.COMMITS, "kafka"])
+@pytest.mark.parametrize("other", ["released", "kafka"])
 def test_a_directory_opens_whole_after_another_program_has_run_on_it(context, other):
     """The other program rolls and deletes segments, so the manifest that it leaves behind is wrong."""
     node = context.new_broker({"log.roll.ms": "1", "log.retention.check.interval.ms": "100", "log.initial.task.delay.ms": "0"})
-    node.format_arguments = released.FORMAT_ARGUMENTS
     guest = context.new_broker(node.properties, kind="kafka" if other == "kafka" else "moldau")
     guest.port = node.port
     if other != "kafka":
-        guest.program = released.program(other)
+        guest.program = released.program()
     create_on(node.start(), "t", [1])
     write_many(node, "t", 100)
     for start, stop in ((50, "stop"), (150, "kill9")):

@@ -1,4 +1,4 @@
-"""docs/operate/restart.md: a cluster goes from a release to this program and back, node by node."""
+"""docs/operate/restart.md: a cluster goes from the last release to this program and back, node by node."""
 import pytest
 from compat.copies.records import PATIENCE_S
 from compat.copies.workload import PROPERTIES, Workload
@@ -14,16 +14,16 @@ from harness.waiting import wait_until
 pytestmark = [pytest.mark.full, pytest.mark.timeout(5400)]  # the first run builds the release
 
 
-def released_cluster(context, release, properties):
+def released_cluster(context, properties):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties=properties, formatted=False)
     for node in cluster.brokers.values():
-        node.program = released.program(release)
+        node.program = released.program()
     return cluster.start()
 
 
-def roll_there_and_back(cluster, release, topics):
+def roll_there_and_back(cluster, topics):
     """Yields each node once it runs the other program and leads the topics. Node 2 is killed, and the others are stopped."""
-    for program in (MOLDAU, released.program(release), MOLDAU):
+    for program in (MOLDAU, released.program(), MOLDAU):
         for number, node in cluster.brokers.items():
             node.kill9() if number == 2 else node.stop()
             node.program = program
@@ -35,22 +35,20 @@ def roll_there_and_back(cluster, release, topics):
     wait_until(lambda: moldau(node, "cluster", "health", check=False).returncode == 0, PATIENCE_S, "a healthy cluster")
 
 
-@pytest.mark.parametrize("release", ["0.2", "0.3", "0.4", "0.5"])
-def test_clients_lose_nothing_during_an_upgrade(context, release):
-    cluster = released_cluster(context, release, {"min.insync.replicas": "2"})
+def test_clients_lose_nothing_during_an_upgrade(context):
+    cluster = released_cluster(context, {"min.insync.replicas": "2"})
     create(cluster, "t", [1, 2, 3])
     with nothing_is_lost(context, cluster, ["t"]) as traffic:
-        for _ in roll_there_and_back(cluster, release, ["t"]):
+        for _ in roll_there_and_back(cluster, ["t"]):
             traffic.goes_on()
 
 
-@pytest.mark.parametrize("release", ["0.3", "0.4", "0.5"])
-def test_each_kind_of_topic_stays_whole_during_an_upgrade(context, release):
+def test_each_kind_of_topic_stays_whole_during_an_upgrade(context):
     store = tier_properties(3) | {"rsm.config.storage.root": str(bucket(context))}
-    cluster = released_cluster(context, release, PROPERTIES | store)
+    cluster = released_cluster(context, PROPERTIES | store)
     workload = Workload(cluster, cluster.brokers[1])
     workload.step()
-    for node in roll_there_and_back(cluster, release, workload.topics):
+    for node in roll_there_and_back(cluster, workload.topics):
         workload.leader = node
         workload.step()
         workload.verify()

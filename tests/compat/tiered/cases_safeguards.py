@@ -121,14 +121,3 @@ def metadata_from_a_compacted_past_keeps_the_remote_records(context):
     check_records(node, "t", 0, 35)
     alter_configs(node.port, "t", {"remote.log.delete.on.disable": "true"})
     wait_until(lambda: not objects(context, "t"), PATIENCE_S, "the deletion")
-
-
-@case()
-def a_tiered_cluster_keeps_a_level_that_older_releases_refuse(context):
-    cluster = tiered_cluster(context).start()
-    node = cluster.brokers[1]
-    create(cluster, "t", 1, configs=TIERED)
-    moldau(node, "features", "disable", "--feature", "share.version")
-    refused = moldau(node, "features", "disable", "--feature", "streams.version", check=False)
-    assert refused.returncode == 1 and "remote records of topic t" in refused.stderr, refused
-    moldau(node, "features", "downgrade", "--feature", "streams.version=0", "--unsafe")

@@ -1,12 +1,10 @@
 """Leaders upload closed segments, and delete them when retention or a user says so."""
 import shutil
 import time
-import uuid
 
 from compat.tiered.support import (EARLIEST, LATEST_TIERED, PATIENCE_S, TIERED, bucket, check_records, listed, local_bases, objects,
                                    tiered_cluster, wait_until_remote, write)
 from harness.bodies_admin import BROKER, SET, TOPIC, alter, delete_records
-from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.cluster import long_timeouts, stalled
 from harness.commands import moldau
@@ -229,16 +227,3 @@ def a_new_leader_continues_the_uploads(context):
 @case(full=True)
 def a_new_leader_of_a_quorum_topic_continues_the_uploads(context):
     replace_a_leader_that_uploads(context, {"quorum.required.acks": "2"})
-
-
-@case()
-def a_release_without_tiering_cannot_register_beside_a_tiered_topic(context):
-    cluster = tiered_cluster(context, controller="moldau").start()
-    create(cluster, "t", 1, configs=TIERED)
-    levels = {each["name"]: each["max_version"] for each in cluster.brokers[1].call("ApiVersions", 4, API_CLIENT)["supported_features"]}
-    for version, error in ((5, UNSUPPORTED_VERSION), (6, 0)):
-        features = [{"name": name, "min_supported_version": 0, "max_supported_version": level}
-                    for name, level in (levels | {"moldau.version": version}).items()]
-        request = {"broker_id": 2, "cluster_id": CLUSTER_ID, "features": features, "log_dirs": [uuid.uuid4()],
-                   "listeners": [{"name": "PLAINTEXT", "host": "127.0.0.1", "port": cluster.brokers[1].port}]}
-        assert cluster.controller.call("BrokerRegistration", 4, request)["error_code"] == error

@@ -109,15 +109,6 @@ def test_a_lagging_replica_continues_after_the_last_upload_and_aborts_what_is_op
     assert sorted(found) == list(range(1, end))
 
 
-def test_tiering_without_a_guard_against_old_releases_is_reported(context):
-    node = upload_30_of_35(tiered_cluster(context).start(), [1], TIERED)
-    advice = "features upgrade --feature streams.version=1"
-    assert advice not in node.log_tail(20000)
-    moldau(node, "features", "disable", "--feature", "share.version", "--feature", "streams.version", "--unsafe")
-    wait_until(lambda: advice in node.log_tail(20000), PATIENCE_S, "the warning")
-    moldau(node, *advice.split())
-
-
 def test_an_idle_partition_is_uploaded_after_segment_ms(context):
     cluster = tiered_cluster(context).start()
     create(cluster, "t", 1, configs=KEPT_LOCALLY | {"segment.ms": "300"})

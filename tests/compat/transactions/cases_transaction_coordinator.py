@@ -3,8 +3,8 @@ import threading
 import urllib.request
 
 from clients import clients
-from compat.transactions.transactional import PARTITIONS, PROPERTIES, REPLICATED, coordinator, replicated_cluster, transactional, values
-from harness import ROOT, rdkafka, released
+from compat.transactions.transactional import PARTITIONS, PROPERTIES, coordinator, replicated_cluster, transactional, values
+from harness import ROOT, rdkafka
 from harness.batches import batch
 from harness.bodies import produce
 from harness.broker import MOLDAU
@@ -261,30 +261,6 @@ def open_transactions_move_between_kafka_and_moldau(context):
         wait_for_values(cluster, wanted)
         if state_leader != data_leader:
             copy_exactly_once(java_copy(), cluster, f"copy-{number}")
-    cluster.stop()
-
-
-@case(full=True, within=900)
-def transactions_start_once_no_broker_of_the_first_release_is_left(context):
-    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties=REPLICATED, formatted=False)
-    for broker in cluster.brokers.values():
-        broker.program = released.program()
-    cluster.start()
-    rdkafka.create(cluster, "out", PARTITIONS, replicas=3)
-    for number, broker in cluster.brokers.items():
-        broker.stop()
-        broker.program = MOLDAU
-        broker.start()
-        cluster.in_sync("out", 3)
-        if number < 3:
-            assert call(broker.port, "FindCoordinator", 3, {"key": "writer", "key_type": 1})["error_code"] == 15
-            assert "runs a release without transactions" in broker.log.read_text() and not cluster.partitions(STATE)
-    assert feature_level(broker) == 0
-    producer = transactional(cluster)
-    begin(producer, "across the upgrade")
-    set_level(broker, 2)
-    producer.commit_transaction(60)
-    wait_for_values(cluster, ["across the upgrade"])
     cluster.stop()
 
 

@@ -41,7 +41,7 @@ def test_a_power_loss_blocks_no_consumer_and_no_group_for_ever(context, shortene
     node = context.new_broker(ONE_SHARD).start()
     create_on(node, "out", [1], configs=KEPT)
     producer = RawProducer(node, "writer", "out")
-    producer.commit_offset("group", 3)
+    producer.commit_offset("group", 0)  # an unclean election would move an offset beyond the end
     producer.end(True)
     producer = RawProducer(node, "writer", "out")  # its response shows that the completion is stored
     sizes = {STATE: len(node.log_bytes(STATE))}
@@ -54,7 +54,7 @@ def test_a_power_loss_blocks_no_consumer_and_no_group_for_ever(context, shortene
         RawProducer(node, "writer", "out")
     restart_with_shorter_logs(node, {topic: sizes[topic] for topic in shortened})
     append(node, "out", batch([b"after"]))
-    wait_until(lambda: stable_offset(node) == 3, 30, "the group's last committed offset")
+    wait_until(lambda: stable_offset(node) == 0, 30, "the group's last committed offset")
     wait_until(lambda: values(node, 0) == ["after"], 30, "the record behind the transaction")
 
 
