@@ -160,7 +160,8 @@ def checks_tests() -> Part:
 def run_quick(run: Run) -> None:
     if not run.part(build("release", "moldau", "loadgen", "call_counter")):
         return
-    if run.parts(console_unit_tests(), cases("cases", "not long and not alone and not full", QUICK_WORKERS), background=build("release", "quick_tests")):
+    quick_cases = cases("cases", "not long and not alone and not full", QUICK_WORKERS)
+    if run.parts(console_unit_tests(), quick_cases, background=build("release", "quick_tests")):
         run.part(ctest("unit tests", "release", exclude=[SIMULATED_CLUSTERS, "/Slow", *long_tests.unit_test_patterns()]))
     run.part(cases("cases that run alone", "alone and not long and not full", 0))
 

@@ -34,7 +34,8 @@ std::vector<std::string> outcomes_of(const std::string& played) {
 bool fits(const std::string& story, const MetadataVersion& version) {
   const auto uses = [&](const char* pattern) { return std::regex_search(story, std::regex(pattern)); };
   if (uses("\n(feature|upgrade) .*metadata.version|\ncontroller |levels=")) return false;
-  return (version.eligible_leader_replicas || !uses("eligible.leader.replicas.version")) &&
+  return (version.controller_registration || !uses("log_end=")) &&
+         (version.eligible_leader_replicas || !uses("eligible.leader.replicas.version")) &&
          (version.directory_assignment || !uses("\ndirectory |offline=|dirs=")) &&
          (version.cordoned_log_dirs || !uses("cordoned="));
 }

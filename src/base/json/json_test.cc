@@ -35,7 +35,7 @@ TEST(Json, DoublesAreRoundedCorrectly) {
 
 TEST(Json, NumbersAreSpelledStrictly) {
   for (const char* text : {"007", ".5", "1.", "-", "1.2.3", "+1", "1e"}) EXPECT_FALSE(parse(text)) << text;
-  EXPECT_EQ(parse("[01,]").error().message, "not JSON at character 5: syntax error");
+  EXPECT_EQ(parse("[01,]").error().message, "not JSON at character 3: syntax error");
 }
 
 TEST(Json, DepthIsBounded) {

@@ -250,7 +250,7 @@ class FakeCluster {
     request.offline_log_dirs = b.offline;
     request.cordoned_log_dirs = b.cordoned;
     for (const TopicPartition& which : derived_.index().leaderless())
-      if (const PartitionRegistration& p = *image().partition(which); p.awaits_log_ends() && has_log(p, id))
+      if (const PartitionRegistration& p = *image().partition(which); has_quorum_acks() && has_log(p, id))
         request.log_ends.push_back(
             {which.topic_id, which.partition.value, p.leader_epoch.value, logs_.end(which, id)});
     derived_.log_ends().add(image(), request, Instant{});
