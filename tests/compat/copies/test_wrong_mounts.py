@@ -19,8 +19,9 @@ from harness.topics import alter_configs, create, create_on
 from harness.waiting import wait_until
 
 
-def only_replica(context, brokers=1):
+def only_replica(context, brokers=1, admits_kafka=False):
     cluster = new_cluster(context, brokers)
+    cluster.controller.formatted = admits_kafka
     broker = cluster.brokers[1]
     with_two_disks(broker)
     create(cluster.start(), "orders", [1], configs=TWO_IN_SYNC)
@@ -301,7 +302,7 @@ def test_a_rebuilt_replica_no_longer_counts_as_a_missing_disk(context):
 
 
 def test_health_says_how_to_unregister_a_retired_kafka_controller(context):
-    cluster, broker, disk, _ = only_replica(context)
+    cluster, broker, disk, _ = only_replica(context, admits_kafka=True)
     assert cluster.controller.call("ControllerRegistration", 0, {"controller_id": 9, "features": []})["error_code"] == 0
     advice = wait_until(lambda: re.search("`moldau (.* --unregister)`", moldau(cluster, "cluster", "health").stderr), PATIENCE_S, "the warning")
     moldau(cluster, *advice[1].split())
