@@ -27,8 +27,7 @@ Status check_brokers(const ClusterImage& image) {
   Status checked;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     if (!broker.features.contains(kRegistryFeature))
-      checked = invalid_request(
-          fmt::format("Broker {} runs Apache Kafka or an older release of Moldau.", id.value));
+      checked = invalid_request(fmt::format("Broker {} runs Apache Kafka.", id.value));
   });
   return checked;
 }

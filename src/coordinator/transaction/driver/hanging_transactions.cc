@@ -103,7 +103,7 @@ void HangingTransactions::ask_coordinators() {
         io::Level::kWarn, "coordinator",
         fmt::format(
             "{} idle transactions may be hanging, but stay open: a partition of {} has no leader, or its "
-            "leader runs Apache Kafka or an older Moldau; run `moldau txn find-hanging`",
+            "leader runs Apache Kafka; run `moldau txn find-hanging`",
             idle.size(), kTransactionStateTopic));
     return scan_later();
   }
