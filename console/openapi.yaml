@@ -8,8 +8,8 @@ info:
 
     A request with a body needs `Content-Type: application/json`. Times are milliseconds since 1970. `warnings` says what is missing
     from a response, for example because a broker did not respond; the affected values are null or left out.
-    Operations with `x-restricted` read records or change the cluster. If the console needs no login, only clients on the node's own
-    machine may use them, unless `moldau.console.allow.remote` is true.
+    Operations with `x-restricted` read records or change the cluster. If the console needs no login, they need the node's token,
+    which `moldau console` prints, unless `moldau.console.allow.remote` is true.
 servers: [{url: /api/v1}]
 security: [{token: []}, {}]
 paths:
@@ -532,7 +532,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: From POST /session. Valid on the node that issued it.}
+    token: {type: http, scheme: bearer, description: "From POST /session, or without a login from `moldau console`. Valid on the node that issued it."}
   parameters:
     topic: {name: topic, in: path, required: true, schema: {type: string}}
     group: {name: id, in: query, required: true, description: The group id., schema: {type: string}}

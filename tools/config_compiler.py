@@ -182,6 +182,7 @@ OWN_KEYS = {
     "[the schema registry](../features/schema-registry.md)": ["moldau.schema.registry.listener"],
     "[schemas](../features/schemas.md)": ["moldau.schema.*", "moldau.console.proto.dir"],
     "[the console](../operate/console.md)": ["moldau.console.*"],
+    "[access without a login](../deploy/networks.md)": ["moldau.trusted.networks"],
     "the node": ["moldau.*"],
 }
 

@@ -13,6 +13,7 @@ class AdminPort final : private http::Handler {
  public:
   AdminPort(io::Runtime& runtime, http::Handler& monitoring, size_t descriptors);
 
+  void set_guard(http::Server::Guard guard) { server_.set_guard(std::move(guard)); }  // before listen()
   // `console` may be null.
   void listen(io::Transport& transport, io::Endpoint at, http::Handler* console,
               std::function<void(io::IoResult<io::Endpoint>)> done);

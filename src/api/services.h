@@ -43,6 +43,7 @@ namespace moldau::api {
 
 class Authorization;
 class ShareDelivery;
+class TopicUses;
 
 struct NodeIdentity {
   BrokerId id;
@@ -110,10 +111,13 @@ struct Services {
   quota::NodeQuotas* quotas = nullptr;
   std::shared_ptr<telemetry::Collector> telemetry;          // null: telemetry.enable is false
   std::shared_ptr<ShareDelivery> share_delivery = nullptr;  // null: this node is no broker
-  const std::atomic<bool>* is_cut_off = nullptr;  // its metadata may name the wrong leaders; null: never
-  audit::AuditLog* audit = nullptr;               // null: moldau.audit.log is none
-  ports::MirrorsPort* mirrors = nullptr;          // null: this node is no broker
-  ports::RegistryPort* registry = nullptr;        // likewise
+  const std::atomic<bool>* is_cut_off = nullptr;    // its metadata may name the wrong leaders; null: never
+  audit::AuditLog* audit = nullptr;                 // null: moldau.audit.log is none
+  ports::MirrorsPort* mirrors = nullptr;            // null: this node is no broker
+  ports::RegistryPort* registry = nullptr;          // likewise
+  std::shared_ptr<TopicUses> topic_uses = nullptr;  // null: reads and writes are not audited
+  std::set<std::string> own_users = {};             // with whose passwords this node logs in to others
+  std::string console_link = {};                    // empty: the console is off
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.
   ports::ControllerPort& controller_for(protocol::ListenerKind kind) {

@@ -23,7 +23,7 @@ constexpr ClientCommand kCommands[] = {
     {"group", "list, describe and delete consumer groups, and change their offsets", add_group_actions},
     {"produce", "send lines of standard input to a topic", add_produce_action},
     {"consume", "print the records of topics", add_consume_action},
-    {"cluster", "describe the cluster and check its health", add_cluster_actions},
+    {"cluster", "set up a secured cluster, describe it and check its health", add_cluster_actions},
     {"reassign", "move replicas to other brokers", add_reassign_actions},
     {"features", "show and change feature levels", add_feature_actions},
     {"controller", "show the active controller's state and operations", add_controller_actions},

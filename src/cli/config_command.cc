@@ -4,6 +4,7 @@
 
 #include "cli/commands.h"
 #include "config/ignored_keys.h"
+#include "config/secrets.h"
 #include "operations/admin/config_keys.h"
 #include "operations/admin/configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
@@ -130,7 +131,7 @@ std::string change_text(ConfigKind kind, const AlterRequest::AlterableConfig& ch
                         const std::vector<ConfigEntry>* before) {
   const bool hidden = may_be_secret(kind, change.name);
   const auto shown = [hidden](std::string_view value) -> std::string_view {
-    return hidden ? "[hidden]" : value.empty() ? "''" : value;
+    return hidden || config::has_url_login(value) ? "[hidden]" : value.empty() ? "''" : value;
   };
   constexpr const char* kVerbs[] = {"set", "delete", "append", "subtract"};  // by Operation
   std::string text = fmt::format("{} {}", kVerbs[change.config_operation], change.name);

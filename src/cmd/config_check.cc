@@ -14,6 +14,7 @@
 #include "cli/tier/configured_store.h"
 #include "cmd/node_console.h"
 #include "cmd/read_node_options.h"
+#include "cmd/refused_peers.h"
 #include "config/ignored_keys.h"
 #include "io/posix/posix_file_system.h"
 #include "raft/metadata/stored_metadata.h"
@@ -35,7 +36,7 @@ Status check_tier_store(const server::NodeOptions& options) {
 }
 
 // The dynamic values come from the node's copy of the metadata log. A node that has never run has none.
-std::vector<std::string> check_ignored_keys(const server::NodeOptions& options, io::FileSystem& files) {
+std::vector<std::string> check_with_metadata(const server::NodeOptions& options, io::FileSystem& files) {
   StoredMetadata stored =
       read_stored_metadata(files, options.metadata_log_dir).value_or(StoredMetadata{.has_records = true});
   std::vector<std::string> warnings = config::ignored_key_warnings(
@@ -44,6 +45,7 @@ std::vector<std::string> check_ignored_keys(const server::NodeOptions& options, 
   if (stored.has_records && stored.features.empty())
     warnings.emplace_back(
         "the metadata log cannot be read, so it is unknown whether dynamic values override this file");
+  std::ranges::move(find_refused_peers(options, stored), std::back_inserter(warnings));
   return warnings;
 }
 
@@ -61,7 +63,7 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
     if (const auto serde = open_console_serde(checked.options, nullptr); !serde)
       checked.errors.push_back(escape_controls(serde.error().message));
     for (std::string& warning : found.warnings) checked.options.warnings.push_back(std::move(warning));
-    for (std::string& warning : check_ignored_keys(checked.options, files))
+    for (std::string& warning : check_with_metadata(checked.options, files))
       checked.options.warnings.push_back(std::move(warning));
   }
   const std::vector<std::string>& errors = checked.errors;
@@ -100,6 +102,7 @@ void add_config_actions_with_check(cli::CommandLine& line) {
       ->check([](const std::string& name) { return std::string(name.empty() ? "must not be empty" : ""); });
   app.add_option("--override", configuration->overrides, "key=value that overrides the file; may be repeated")
       ->allow_extra_args(false);
+  app.add_flag("--container", configuration->in_container, "the node runs in the image, or with this option");
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "cmd/machine_options.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -69,6 +70,10 @@ void fill_advertised_hosts(server::NodeOptions& options) {
       listener.address.host = name;
     }
   }
+}
+
+void hide_new_files_from_others() {
+  ::umask(::umask(S_IRWXO) | S_IRWXO);
 }
 
 Status adapt_to_machine(server::NodeOptions& options) {

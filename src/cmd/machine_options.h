@@ -16,4 +16,7 @@ void fill_advertised_hosts(server::NodeOptions& options);
 // Gives every directory one spelling. Refuses directories that overlap.
 Status adapt_to_machine(server::NodeOptions& options);
 
+// Log directories have records and credentials, so the process creates nothing that other accounts can read.
+void hide_new_files_from_others();
+
 }  // namespace moldau::cmd

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "cli/apply/apply_command.h"
+#include "cli/console_command.h"
 #include "cli/debug/debug_command.h"
 #include "cli/mirror/mirror_command.h"
 #include "cli/operate/all_commands.h"
@@ -22,6 +23,7 @@
 #include "cli/txn/txn_command.h"
 #include "cmd/client.h"
 #include "cmd/config_check.h"
+#include "cmd/machine_options.h"
 #include "cmd/migrate_command.h"
 #include "cmd/recovery_commands.h"
 #include "cmd/restore_command.h"
@@ -61,6 +63,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cli::apply_command());
   clients.push_back(cli::export_command());
   clients.push_back(cli::debug_command());
+  clients.push_back(cli::console_command());
   std::ranges::transform(clients, clients.begin(), cmd::with_quorum_recover);
   std::ranges::transform(clients, clients.begin(), cmd::with_topic_restore);
   for (const cli::ClientCommand& command : clients)
@@ -77,7 +80,10 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
                  [](Args args) { return cli::playground::run_command(args, std::cout, std::cerr); },
                  cli::playground::syntax});
   all.push_back({"storage", "format and inspect directories, and find damage in logs",
-                 [&environment](Args args) { return cmd::run_storage(args, environment); },
+                 [&environment](Args args) {
+                   cmd::hide_new_files_from_others();
+                   return cmd::run_storage(args, environment);
+                 },
                  cmd::storage_syntax});
   all.push_back({"protocol", "convert protocol messages between hex and JSON",
                  [](Args args) { return cli::run_protocol_command(args, std::cin, std::cout, std::cerr); },
@@ -132,9 +138,10 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
       ->add_option("--log-format", start.log_format,
                    "format of the node's output; overrides moldau.log.format")
       ->check(CLI::IsMember({"text", "json"}));
-  start_app->add_flag("--container", start.in_container,
-                      "as in the image: the admin port listens on all addresses by default, and the node "
-                      "prints Kafka's ready lines");
+  start_app->add_flag(
+      "--container", start.in_container,
+      "as in the image: by default, private networks need no login and the admin port listens on all "
+      "addresses; the node prints Kafka's ready lines");
 
   std::vector<Subcommand> commands;
   commands = subcommands(start.environment, [&] { return program_syntax(app, commands); });

@@ -7,9 +7,11 @@
 
 #include "cli/migrate/migrate_actions.h"
 #include "cmd/read_node_options.h"
+#include "cmd/refused_peers.h"
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
 #include "raft/metadata/stored_metadata.h"
+#include "server/options/access_options.h"
 #include "server/security/listener_tls.h"
 
 namespace moldau::cmd {
@@ -33,6 +35,11 @@ cli::ConfigProblems check_running_settings(config::Properties settings) {
     if (is_sasl_class && !value.starts_with("org.apache.kafka."))
       problems.errors.push_back(fmt::format("{}={}: Moldau cannot load Java classes.", key, value));
   }
+  if (checked.errors.empty() && !server::open_listeners(checked.options).empty())
+    problems.warnings.push_back(fmt::format(
+        "without a login, Moldau outside a container accepts {}. moldau.trusted.networks allows others. With "
+        "--config, this check names the connected machines that would be refused.",
+        server::peer_trust(checked.options).text()));
   return problems;
 }
 
@@ -50,10 +57,14 @@ cli::NodeFacts read_node_facts(const std::string& file) {
     node.config.errors = std::move(found.errors);
     for (std::string& warning : found.warnings) node.config.warnings.push_back(std::move(warning));
   }
-  if (const auto stored = read_stored_metadata(files, node.metadata_log_dir))
+  const auto stored = read_stored_metadata(files, node.metadata_log_dir);
+  if (stored)
     node.has_metadata_log = !stored->features.empty();
   else
     node.unsupported_record = stored.error().message;
+  if (checked.errors.empty())
+    std::ranges::move(find_refused_peers(checked.options, stored.value_or(StoredMetadata())),
+                      std::back_inserter(node.config.errors));
   return node;
 }
 

@@ -36,7 +36,8 @@ console::ConsoleOptions console_options(const server::NodeOptions& options, audi
           options.version,
           {.hosts = console_hosts(options),
            .is_https = server::uses_tls(server::admin_security(options).protocol),
-           .allow_remote = options.boolean("moldau.console.allow.remote")},
+           .allow_remote = options.boolean("moldau.console.allow.remote"),
+           .token = options.console_token},
           std::move(serde),
           audit};
 }

@@ -56,7 +56,8 @@ std::string config_arguments(const NodeConfiguration& command) {
     // The arguments are logged, so they leave out values that may be secret.
     const config::Key* key =
         config::find_broker_key(config::trim(std::string_view(override).substr(0, override.find('='))));
-    if (key && key->type != config::Type::kPassword && config::hide_secrets(override) == override)
+    if (key && key->type != config::Type::kPassword && !config::has_url_login(override) &&
+        config::hide_secrets(override) == override)
       arguments += " --override " + shell_word(override);
   }
   return arguments;
@@ -161,6 +162,7 @@ class NodeOptionsReader {
       warnings_.emplace_back(
           "log.dir names a new directory, but ./data holds a node's data. To use that, set log.dirs=data");
     TRY(adapt_to_machine(options));
+    options.in_container = command_.in_container;
     options.cluster_id = environment.cluster_id;
     options.log_levels = environment.log_levels;
     return {};

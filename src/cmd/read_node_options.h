@@ -13,6 +13,7 @@ struct NodeConfiguration {
   std::string file;                           // server.properties; empty: the defaults of one node
   std::vector<std::string> overrides;         // key=value
   std::vector<std::string_view> environment;  // NAME=value: between the file and the overrides
+  bool in_container = false;
 };
 
 Result<server::NodeOptions> read_node_options(const NodeConfiguration& configuration);

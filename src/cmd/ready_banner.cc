@@ -1,5 +1,6 @@
 #include "cmd/ready_banner.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 
 #include "base/escape.h"
 #include "cmd/version.h"
+#include "server/options/access_options.h"
 #include "server/options/security_options.h"
 
 namespace moldau::cmd {
@@ -26,6 +28,12 @@ std::string url_of(const io::Endpoint& bound, server::SecurityProtocol protocol,
 std::string admin_url(const server::Node& node, std::string_view path) {
   const auto admin = node.admin_bound();
   return admin ? url_of(*admin, server::admin_security(node.options()).protocol, path) : "off";
+}
+
+std::string local_console_link(const server::Node& node) {
+  const std::string link = server::console_link(node.options(), *node.admin_bound());
+  if (!link.contains("://:")) return link;
+  return absl::StrReplaceAll(link, {{"://:", "://localhost:"}}) + " (listening on all addresses)";
 }
 
 // The first advertised listener, with the port that was bound if it asked for any.
@@ -63,9 +71,11 @@ BannerRows node_rows(const server::Node& node) {
                   {"data", fmt::to_string(fmt::join(directories, ", "))},
                   {"metrics", admin_url(node, "/metrics")}};
   if (node.admin_bound() && options.boolean("moldau.console.enable"))
-    rows.emplace_back("console", admin_url(node, "/"));
+    rows.emplace_back("console", local_console_link(node));
   if (const auto registry = node.registry_bound())
     rows.emplace_back("schemas", url_of(*registry, options.registry_listener->protocol, ""));
+  if (!server::open_listeners(options).empty())
+    rows.emplace_back("no login", "accepts " + node.trusted_peers());
   return rows;
 }
 

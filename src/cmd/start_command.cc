@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "base/planted_bug.h"
+#include "cmd/machine_options.h"
 #include "cmd/misplaced_data.h"
 #include "cmd/node_console.h"
 #include "cmd/read_node_options.h"
@@ -22,6 +23,7 @@
 #include "io/posix/posix_sources.h"
 #include "server/disks/control_watch.h"
 #include "server/node.h"
+#include "server/options/access_options.h"
 
 namespace moldau::cmd {
 namespace {
@@ -48,6 +50,7 @@ void prepare_process() {
   // A closed standard descriptor would be reused for a segment or a socket, which would then receive log lines.
   for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
     if (::fcntl(descriptor, F_GETFD) < 0) ::open("/dev/null", O_RDWR);
+  hide_new_files_from_others();
   // Kafka survives these: operators send SIGQUIT for a thread dump, and a file size limit makes a write fail.
   for (const int signal : {SIGQUIT, SIGXFSZ, SIGPIPE}) std::signal(signal, SIG_IGN);
 }
@@ -87,7 +90,7 @@ void choose_planted_bug() {}
 int run_start(const StartCommand& command) {
   prepare_process();
   choose_planted_bug();
-  NodeConfiguration configuration{command.file, command.overrides, command.environment};
+  NodeConfiguration configuration{command.file, command.overrides, command.environment, command.in_container};
   if (!command.log_format.empty())
     configuration.overrides.push_back(fmt::format("{}={}", server::kLogFormatKey, command.log_format));
   auto options = read_node_options(configuration);
@@ -97,6 +100,8 @@ int run_start(const StartCommand& command) {
     return report_failure(style, in_place.error().message);
   options->version = kVersion;
   if (command.in_container) open_default_admin_port(*options);
+  options->console_token = options->text(server::kConsoleTokenKey);
+  if (options->console_token.empty()) options->console_token = io::PosixRandom().uuid().text();
   std::unique_ptr<server::Node> node;
   const auto serde = open_console_serde(*options, node);
   if (!serde) return report_failure(style, serde.error().message);

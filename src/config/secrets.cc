@@ -43,6 +43,14 @@ void hide_after(std::string& message, std::string_view mark, size_t (*end_of)(st
   message = out.append(message, from);
 }
 
+void hide_url_logins(std::string& message) {
+  for (size_t at = message.find("://"); at != message.npos; at = message.find("://", at)) {
+    at += 3;
+    const std::string_view url = std::string_view(message).substr(at, message.find(' ', at) - at);
+    if (const size_t end = url.rfind('@'); end != url.npos) message.replace(at, end, kHiddenSecret);
+  }
+}
+
 }  // namespace
 
 bool may_be_stray_secret(std::string_view name, std::string_view value) {
@@ -56,7 +64,12 @@ bool may_be_stray_secret(std::string_view name, std::string_view value) {
   return !has_value && !is_dotted && nearest(broker_keys(), name).empty();
 }
 
+bool has_url_login(std::string_view value) {
+  return value.find_first_of("@?", value.find("://")) != value.npos;
+}
+
 std::string hide_secrets(std::string message) {
+  hide_url_logins(message);
   hide_after(message, "PRIVATE KEY-----", end_of_private_key);
   for (const std::string_view mark :
        {"password=", "PASSWORD=", "secret=", "Secret=", "secret.key=", "access.key=", "session.token="})

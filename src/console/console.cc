@@ -172,9 +172,12 @@ Console::Admission Console::admit_call(const http::Request& request, const Route
   auto view = view_();
   if (!view) return std::unexpected(api_error(503, view.error()));
   const bool needs_login = view->target.needs_login;
-  Admitted admitted{&route, std::move(*view), std::nullopt,
-                    restriction(is_local(request.head, request.peer), needs_login, options_.guards)};
+  const GuardOptions& guards = options_.guards;
   const std::string_view token = bearer_token(request.head);
+  Admitted admitted{
+      &route, std::move(*view), std::nullopt,
+      needs_login ? login_restriction(request.head, request.peer, guards)
+                  : token_restriction(!token.empty() && sasl::secrets_equal(token, guards.token), guards)};
   if (needs_login) admitted.identity = use_session(token, admitted.view);
 
   if (route.path == kSessionPath && route.method == "GET") return admitted;

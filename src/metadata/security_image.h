@@ -4,7 +4,7 @@
 //
 // Invariants
 //   S1  an ACL never changes: it is added and removed under its id
-//   S2  a credential's salt and keys are secret: they go into metadata records and SCRAM exchanges, and nowhere else
+//   S2  a credential's keys are secret: they go into metadata records and SCRAM exchanges, and nowhere else
 //   S3  a token's HMAC is not stored: each node computes it from the token id and delegation.token.secret.key
 #pragma once
 #include <compare>

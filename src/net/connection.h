@@ -75,6 +75,11 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
 
   void require_sasl(SaslListener& listener, SaslLane& shared);  // before start()
   bool uses_sasl() const { return sasl_ != nullptr; }
+  void check_login() {
+    if (sasl_) sasl_->check_login();
+  }
+  bool is_open() const { return socket_ != nullptr; }
+  const io::Socket& socket() const { return *socket_; }  // while it is open
   void start() { wait_readable(); }
   void end(std::string_view reason);  // at once: drops waiting requests and unsent responses
 

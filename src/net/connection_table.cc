@@ -141,6 +141,18 @@ void ConnectionTable::close_excess() {
         "it was the least recently used, and the node has more connections than max.connections allows");
 }
 
+void ConnectionTable::close_where(const std::function<std::string(const Connection&)>& reason) {
+  for (const auto& connection :
+       std::vector(connections_.begin(), connections_.end()))  // ending one may end others
+    if (connection->is_open())
+      if (const std::string why = reason(*connection); !why.empty()) connection->end(why);
+}
+
+void ConnectionTable::close_revoked() {
+  for (const auto& connection : std::vector(connections_.begin(), connections_.end()))
+    connection->check_login();
+}
+
 bool ConnectionTable::has_unsent_responses() const {
   return std::ranges::any_of(connections_,
                              [](const auto& connection) { return connection->unsent_bytes() > 0; });

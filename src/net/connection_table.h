@@ -49,6 +49,9 @@ class ConnectionTable final : public ConnectionHost {
   // Takes over a socket that was accepted on the listener of that name. `sasl` is null if the listener has none.
   void add(std::unique_ptr<io::Socket> socket, const std::string& listener, SaslListener* sasl = nullptr);
   void close_all();
+  // `reason` is empty for a connection that stays.
+  void close_where(const std::function<std::string(const Connection&)>& reason);
+  void close_revoked();  // SaslSession A6
   bool has_unsent_responses() const;
   // Closes the least recently active clients while the node has more connections than max.connections.
   void close_excess();

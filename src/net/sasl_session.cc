@@ -12,7 +12,9 @@
 #include "net/login_audit.h"
 #include "net/node_client_id.h"
 #include "protocol/frame.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/api_versions.h"
+#include "protocol/messages/describe_user_scram_credentials.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
 
@@ -86,7 +88,22 @@ void SaslSession::stop() {
   lifetime_.end();
   may_hold(0);
   timer_.cancel();
+  revocation_.cancel();
   shared_.steps.cancel(last_step_);
+}
+
+bool SaslSession::is_revoked(const sasl::Identity& identity) const {
+  return listener_.is_revoked(mechanism_name_, identity, is_client_id_of_node(client_id_), shared_.lane);
+}
+
+void SaslSession::check_login() {
+  if (!identity_ || state_ == State::kFailed || revocation_ || !is_revoked(*identity_)) return;
+  if (!changes_users_) return end_revoked();
+  revocation_ = shared_.lane.after(kRevocationGrace, [this] { end_revoked(); });
+}
+
+void SaslSession::end_revoked() {
+  connection_.end(fmt::format("the credential of user {} was changed or deleted", quote(identity_->name)));
 }
 
 bool SaslSession::may_hold(size_t bytes) {
@@ -114,6 +131,10 @@ void SaslSession::handle(api::Request request, api::Responder responder) {
 }
 
 void SaslSession::handle_in_session(api::Request request, api::Responder responder) {
+  changes_users_ =
+      has_api_key(request.frame, protocol::AlterUserScramCredentialsRequest::kApiKey) ||
+      (changes_users_ && has_api_key(request.frame, protocol::DescribeUserScramCredentialsRequest::kApiKey));
+  if (revocation_ && !changes_users_) return responder.close("its credential was changed or deleted");
   if (!expires_) return shared_.handler.handle(std::move(request), std::move(responder));
   const Instant now = shared_.lane.clock().now();
   if (has_api_key(request.frame, protocol::SaslHandshakeRequest::kApiKey) &&
@@ -215,6 +236,9 @@ void SaslSession::step(Turn turn, std::string token) {
 
 void SaslSession::stepped(Turn turn, sasl::ServerResult result) {
   if (!result) return reject(std::move(turn), result.error());
+  if (result->identity && is_revoked(*result->identity))
+    return reject(std::move(turn),
+                  {.cause = "the credential has changed during the exchange", .retriable = true});
   if (result->identity && identity_ && result->identity->name != identity_->name) {
     return reject(
         std::move(turn),

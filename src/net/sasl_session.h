@@ -9,6 +9,8 @@
 //   A4  re-authentication changes neither the mechanism nor the principal
 //   A5  a request that arrives after the session has expired closes the connection, unless it begins a re-authentication.
 //       So does one that is still waiting kExpiryGrace later
+//   A6  a session ends when its credential is changed or deleted. A client that is changing users may be changing its own
+//       credentials, one in each request, so it may go on with that, and with nothing else, for kRevocationGrace
 // Owner: its connection.
 #pragma once
 #include <functional>
@@ -47,6 +49,9 @@ class SaslListener {
   virtual const Options& options() const = 0;
   // `mechanism` is an enabled one. `started` runs on `lane`, possibly inside the call.
   virtual void start(std::string_view mechanism, io::Lane& lane, Started started) = 0;
+  // Whether the lane's metadata lacks the credential of this login. `is_node`: the client's id is that of a node.
+  virtual bool is_revoked(std::string_view mechanism, const sasl::Identity& identity, bool is_node,
+                          const io::Lane& lane) const = 0;
 };
 
 // What the sessions of a lane share.
@@ -63,12 +68,14 @@ struct SaslLane {
 class SaslSession final : public api::RequestHandler {
  public:
   static constexpr Duration kExpiryGrace = std::chrono::seconds(30);  // for requests that arrived in time
+  static constexpr Duration kRevocationGrace = std::chrono::seconds(5);
   static constexpr Duration kMinReauthenticationInterval = std::chrono::seconds(1);
 
   SaslSession(Connection& connection, SaslListener& listener, SaslLane& shared);
 
   void handle(api::Request request, api::Responder responder) override;
   bool may_overlap(Bytes frame) const override { return in_session() && shared_.handler.may_overlap(frame); }
+  void check_login();  // A6; call it when the lane has new metadata
   // The connection has ended.
   void stop();
 
@@ -94,6 +101,8 @@ class SaslSession final : public api::RequestHandler {
   void reject(Turn turn, const sasl::Rejection& rejection);
   void fail(api::Responder responder, std::string_view cause, std::optional<api::Response> response = {});
   void limit_exchange();
+  bool is_revoked(const sasl::Identity& identity) const;
+  void end_revoked();
   std::string_view activity() const { return identity_ ? "re-authentication" : "authentication"; }
 
   Connection& connection_;
@@ -103,6 +112,7 @@ class SaslSession final : public api::RequestHandler {
   State state_ = State::kVersionsOrHandshake;
   bool has_request_ = false;
   bool raw_tokens_ = false;
+  bool changes_users_ = false;  // with its latest requests
   std::string mechanism_name_;
   std::string client_id_;                             // of the handshake
   std::shared_ptr<sasl::ServerMechanism> mechanism_;  // during an exchange; the pool may be using it
@@ -111,7 +121,8 @@ class SaslSession final : public api::RequestHandler {
   std::optional<Instant> expires_, last_reauthentication_;
   SaslStepQueue::Ticket last_step_ = 0;
   size_t held_ = 0;
-  io::Timer timer_;  // the limit of an exchange, or the delay of a failure
+  io::Timer timer_;       // the limit of an exchange, or the delay of a failure
+  io::Timer revocation_;  // during the grace of A6
   io::Lifetime lifetime_;
 };
 

@@ -18,6 +18,8 @@ enum class ReportKind : int8_t {
   kVersion = 9,           // DescribeCluster, on any listener; plain text
   kMetrics = 10,          // likewise
   kLog = 11,              // likewise
+  kConsoleLink = 12,      // likewise
+  kLogins = 13,           // DescribeCluster, on a broker listener
 };
 
 // The values of DescribeCluster's field `storage.action`. Each is followed by the node's report about damage.

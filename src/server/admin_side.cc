@@ -19,11 +19,12 @@ constexpr Duration kReadinessInterval = std::chrono::milliseconds(100);
 }  // namespace
 
 AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, const NodeSecurity& security,
-                     metrics::Registry& registry, size_t descriptors)
+                     const NetworkGate& gate, metrics::Registry& registry, size_t descriptors)
     : runtime_(runtime),
       home_(runtime.control_lane()),
       options_(options),
       security_(security),
+      gate_(gate),
       scraper_(registry, [this] { return describe_node(); }),
       port_(runtime, *this, descriptors),
       probes_(home_, runtime.pool(), options.node_id,
@@ -36,8 +37,22 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, const Nod
 void AdminSide::listen(std::function<void(Status)> done) {
   if (!options_.admin_listener) return done({});
   publish_readiness();
+  if (options_.is_admin_listener_default) port_.set_guard(std::bind_front(&AdminSide::refuse_stranger, this));
   port_.listen(security_.of_admin_port(), *options_.admin_listener, console_,
                [this, done = std::move(done)](const auto& bound) { done(on_bound(bound)); });
+}
+
+// Only in a container can other machines reach the default address.
+std::optional<http::Response> AdminSide::refuse_stranger(const http::Request& request) const {
+  const std::string& path = request.head.path;
+  if (path == "/ready" || path == "/live" || path == "/replicas" ||
+      authorizer::is_loopback_host(request.peer) || (gate_.admits(request.peer) && !gate_.has_logins()) ||
+      (console_ && console_->serves(path) && options_.boolean("moldau.console.allow.remote")))
+    return std::nullopt;
+  return http::text_response(
+      403, fmt::format("This node gives {} only /ready, /live and /replicas. To serve the rest to "
+                       "everyone who reaches this port, set {}=:{}",
+                       request.peer, kAdminListenerKey, options_.admin_listener->port));
 }
 
 Status AdminSide::on_bound(const io::IoResult<io::Endpoint>& bound) {
@@ -136,14 +151,16 @@ void AdminSide::handle(http::Request request, Done done) {
     });
   if (path == "/ready") return answer_ready(std::move(done));
   if (path == "/live") return answer_live(std::move(done));
+  if (path == "/replicas") return answer_replicas(std::move(done));
   if (path == "/health") return probes_.health(std::move(done));
   if (path == "/safe-to-stop") return probes_.safe_to_stop(query, std::move(done));
   if (path == "/controller") return answer_controller(std::move(done));
   if (path == "/controller/partition") return answer_partition(query, std::move(done));
-  done({404, "text/plain; charset=utf-8",
-        std::string(console_ ? "the console is at /; the other " : "the ") +
-            "routes are /metrics, /ready, /live, /health, /safe-to-stop?broker=ID, /controller and "
-            "/controller/partition?topic=T&partition=P\n"});
+  done(
+      {404, "text/plain; charset=utf-8",
+       std::string(console_ ? "the console is at /; the other " : "the ") +
+           "routes are /metrics, /ready, /live, /replicas, /health, /safe-to-stop?broker=ID, /controller and "
+           "/controller/partition?topic=T&partition=P\n"});
 }
 
 void AdminSide::answer_ready(Done done) const {
@@ -169,6 +186,23 @@ void AdminSide::answer_live(Done done) {
         round->timer.cancel();
         if (round->done) std::exchange(round->done, nullptr)({204, {}, {}});
       });
+}
+
+// Counts in the metadata, so that it includes a replica whose disk has failed.
+void AdminSide::answer_replicas(Done done) {
+  if (const std::string reason = why_not_ready(); !reason.empty())
+    return done(admin::error_response(503, "the node " + reason));
+  answer_with(
+      [image = parts_->images.shared(home_), id = options_.node_id] {
+        int64_t count = 0;
+        image->topics().for_each([&](const Uuid& /*topic_id*/, const TopicImage& topic) {
+          topic.partitions.for_each([&](PartitionId /*index*/, const PartitionRegistration& partition) {
+            count += partition.replicas.contains(id) ? 1 : 0;
+          });
+        });
+        return std::to_string(count) + "\n";
+      },
+      std::move(done));
 }
 
 // ---- the controller

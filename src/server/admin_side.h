@@ -17,6 +17,7 @@
 #include "ports/quorum.h"
 #include "raft/metadata/metadata_follower.h"
 #include "security/tls/handshake_probe.h"
+#include "server/security/network_gate.h"
 #include "server/security/node_security.h"
 
 namespace moldau::server {
@@ -34,7 +35,7 @@ class AdminSide final : public http::Handler {
   };
 
   AdminSide(io::Runtime& runtime, const NodeOptions& options, const NodeSecurity& security,
-            metrics::Registry& registry, size_t descriptors);
+            const NetworkGate& gate, metrics::Registry& registry, size_t descriptors);
 
   // An address that was asked for and can't be had is an error; the default one is done without.
   void listen(std::function<void(Status)> done);
@@ -57,6 +58,8 @@ class AdminSide final : public http::Handler {
   void publish_readiness();
   void answer_ready(Done done) const;
   void answer_live(Done done);
+  void answer_replicas(Done done);
+  std::optional<http::Response> refuse_stranger(const http::Request& request) const;  // on the admin lane
   void answer_controller(Done done);
   void answer_partition(std::string_view query, Done done);
   // From the pool.
@@ -67,6 +70,7 @@ class AdminSide final : public http::Handler {
   io::Lane& home_;
   const NodeOptions& options_;
   const NodeSecurity& security_;
+  const NetworkGate& gate_;
   admin::Scraper scraper_;
   admin::AdminPort port_;
   http::Handler* console_ = nullptr;

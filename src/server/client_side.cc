@@ -19,6 +19,7 @@ struct ClientSide::Lane {
     std::unique_ptr<io::Socket> socket;
   };
   std::vector<Waiting> waiting;
+  std::vector<Waiting> strangers;  // from no trusted network, until the nodes' addresses are known
   int64_t waiting_for_broker = 0, waiting_for_controller = 0;
   Table clients, controllers;  // null until they are opened
   bool closed = false;
@@ -37,6 +38,7 @@ struct ClientSide::Lane {
     close_timer.cancel();
     closed = true;
     waiting.clear();
+    strangers.clear();
     if (controllers) controllers->close_all();
     if (clients) clients->close_all();
     done();
@@ -71,6 +73,7 @@ std::vector<std::string> listener_names(const NodeOptions& options) {
 constexpr size_t kRequestMemory = 256 << 20;  // of all lanes, unless queued.max.request.bytes says otherwise
 constexpr size_t kLeastOfLane = 16 << 20;
 constexpr int64_t kMostWaiting = 1000;  // sockets of one lane
+constexpr size_t kMostStrangers = 32;   // likewise
 
 net::ConnectionOptions connection_options(const NodeOptions& options, size_t lanes) {
   net::ConnectionOptions connections;
@@ -85,16 +88,18 @@ net::ConnectionOptions connection_options(const NodeOptions& options, size_t lan
 
 }  // namespace
 
-ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options,
+ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options, NetworkGate& gate,
                        const net::DescriptorShares& descriptors)
     : runtime_(runtime),
       options_(options),
+      gate_(gate),
       descriptors_(descriptors),
       quotas_(runtime, options.given, listener_names(options)),
       broker_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       controller_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       connection_options_(connection_options(options, runtime.lanes().size())) {
   for (size_t i = 0; i < runtime.all_lanes().size(); ++i) lanes_.push_back(std::make_unique<Lane>());
+  for (const Listener& listener : options.listeners) needs_login_.push_back(needs_login(options, listener));
   connection_options_.on_excess = [this] { close_excess(); };
 }
 
@@ -206,13 +211,8 @@ void ClientSide::apply_limits() {
 
 // On any lane.
 void ClientSide::close_excess() {
-  if (!broker_limits_->has_excess() && !controller_limits_->has_excess()) return;
-  for (io::Lane* at : runtime_.all_lanes()) {
-    at->post([&lane = *lanes_[static_cast<size_t>(at->index())]] {
-      if (lane.clients) lane.clients->close_excess();
-      if (lane.controllers) lane.controllers->close_excess();
-    });
-  }
+  if (broker_limits_->has_excess() || controller_limits_->has_excess())
+    for_each_table(&net::ConnectionTable::close_excess);
 }
 
 std::vector<io::Endpoint> ClientSide::bound() const {
@@ -235,6 +235,7 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
   Lane& lane = *lanes_[static_cast<size_t>(at.index())];
   if (lane.closed) return;
   const Table& table = is_of_controllers(listener) ? lane.controllers : lane.clients;
+  if (table && !is_trusted(listener, *socket)) return hold_stranger(at, listener, std::move(socket));
   if (table) return table->add(std::move(socket), options_.listeners[listener].name, sasl_[listener]);
   // These use the descriptors that the listener's connections will use.
   const bool of_controllers = is_of_controllers(listener);
@@ -245,6 +246,61 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
   if (waiting >= std::min(of_lane, kMostWaiting)) return;  // closes it: the client comes again
   ++waiting;
   lane.waiting.push_back({listener, std::move(socket)});
+}
+
+bool ClientSide::is_trusted(size_t listener, const io::Socket& socket) const {
+  if (needs_login_[listener]) return true;
+  const std::string peer = socket.peer().host;
+  return gate_.admits(peer) || peer == socket.local().host;
+}
+
+void ClientSide::hold_stranger(io::Lane& at, size_t listener, std::unique_ptr<io::Socket> socket) {
+  auto& strangers = lanes_[static_cast<size_t>(at.index())]->strangers;
+  if (strangers.size() >= kMostStrangers) return;  // closes it: a node comes again
+  strangers.push_back({listener, std::move(socket)});
+  if (strangers.size() > 1) return;
+  runtime_.control_lane().post(
+      [this, &at] { gate_.look_up_nodes([this, &at] { at.post([this, &at] { judge_strangers(at); }); }); });
+}
+
+void ClientSide::judge_strangers(io::Lane& at) {
+  for (auto& [listener, socket] : std::exchange(lanes_[static_cast<size_t>(at.index())]->strangers, {})) {
+    if (is_trusted(listener, *socket)) {
+      accepted(at, listener, std::move(socket));
+      continue;
+    }
+    const std::string peer = socket->peer().host;
+    runtime_.logger().limited(io::Level::kWarn, "net",
+                              fmt::format("refused a connection from {} on listener {}: {}", peer,
+                                          options_.listeners[listener].name, gate_.refusal(peer)));
+  }
+}
+
+void ClientSide::close_untrusted() {
+  gate_.look_up_nodes([this] {
+    for_each_table([this](net::ConnectionTable& table) {
+      table.close_where([this](const net::Connection& connection) {
+        const auto listener =
+            std::ranges::find(options_.listeners, connection.client().listener, &Listener::name);
+        return is_trusted(static_cast<size_t>(listener - options_.listeners.begin()), connection.socket())
+                   ? std::string()
+                   : gate_.refusal(connection.client().address.host);
+      });
+    });
+  });
+}
+
+void ClientSide::close_revoked() {
+  if (open_.watch().alive()) for_each_table(&net::ConnectionTable::close_revoked);
+}
+
+void ClientSide::for_each_table(const std::function<void(net::ConnectionTable&)>& visit) {
+  for (io::Lane* at : runtime_.all_lanes()) {
+    at->post([&lane = *lanes_[static_cast<size_t>(at->index())], visit] {
+      if (lane.clients) visit(*lane.clients);
+      if (lane.controllers) visit(*lane.controllers);
+    });
+  }
 }
 
 void ClientSide::open_controllers(api::Services& services) {
@@ -307,6 +363,7 @@ void ClientSide::close(io::Task done) {
   static constexpr Duration kMaxSendAtClose = std::chrono::milliseconds(100);
   listeners_.clear();
   open_.end();
+  gate_.close();
   quotas_.stop();
   const std::vector<io::Lane*> lanes = runtime_.all_lanes();
   const auto close_lane = [this, lanes](size_t index, io::Task closed) {

@@ -16,6 +16,7 @@
 #include "net/connection_table.h"
 #include "security/quota/driver/quota_updater.h"
 #include "server/options/node_options.h"
+#include "server/security/network_gate.h"
 #include "server/security/node_security.h"
 
 namespace moldau::sasl {
@@ -26,7 +27,8 @@ namespace moldau::server {
 
 class ClientSide {
  public:
-  ClientSide(io::Runtime& runtime, const NodeOptions& options, const net::DescriptorShares& descriptors = {});
+  ClientSide(io::Runtime& runtime, const NodeOptions& options, NetworkGate& gate,
+             const net::DescriptorShares& descriptors = {});
   ~ClientSide();
 
   // Binds every listener. A refusal names the address and the way out.
@@ -44,6 +46,8 @@ class ClientSide {
   void set_limits(const config::BrokerValues& values);
   void when_limits_apply(io::Task done);  // one call may wait at a time
   void close_controller_connections();
+  void close_untrusted();  // those that the gate no longer admits
+  void close_revoked();    // those whose login the lanes' images no longer have
   quota::QuotaUpdater& quotas() { return quotas_; }
   // What a lane's connections did; call it on that lane.
   metrics::ConnectionSample sample(size_t lane) const;
@@ -68,9 +72,14 @@ class ClientSide {
   std::vector<io::Lane*> lanes_of(bool controllers) const;
   void open(Table Lane::*table, api::Dispatcher& handlers);
   void accepted(io::Lane& lane, size_t listener, std::unique_ptr<io::Socket> socket);
+  bool is_trusted(size_t listener, const io::Socket& socket) const;
+  void hold_stranger(io::Lane& lane, size_t listener, std::unique_ptr<io::Socket> socket);
+  void judge_strangers(io::Lane& lane);
+  void for_each_table(const std::function<void(net::ConnectionTable&)>& visit);  // on its lane, later
 
   io::Runtime& runtime_;
   const NodeOptions& options_;
+  NetworkGate& gate_;
   const net::DescriptorShares descriptors_;
   quota::QuotaUpdater quotas_;
   Settings settings_;
@@ -86,6 +95,7 @@ class ClientSide {
   std::vector<std::unique_ptr<Lane>> lanes_;
   std::vector<std::unique_ptr<io::Listener>> listeners_;  // in the order of options.listeners
   std::vector<sasl::ListenerMechanisms*> sasl_;           // likewise; null without SASL
+  std::vector<bool> needs_login_;                         // likewise
 };
 
 }  // namespace moldau::server

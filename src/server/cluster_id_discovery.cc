@@ -7,6 +7,7 @@
 
 #include "raft/driver/raft_directory.h"
 #include "raft/metadata/suggested_command.h"
+#include "server/options/access_options.h"
 #include "server/probe/empty_disk.h"
 
 namespace moldau::server {
@@ -207,6 +208,13 @@ void ClusterIdDiscovery::say() {
 std::string ClusterIdDiscovery::probe_findings() const {
   if (probed_.empty() || has_leader()) return {};
   std::string text = ". Other controllers: " + describe_responses(probed_);
+  const NodeOptions& options = parts_.options;
+  if (options.voters.empty() || !options.is_controller)
+    if (options.controller_protocol == SecurityProtocol::kPlaintext && !options.in_container &&
+        peer_trust(options).has_logins)
+      text +=
+          ". They refuse a new node unless their moldau.trusted.networks has its address, because their "
+          "listener needs no login";
   if (parts_.storage.raft->quorum().epoch() > LeaderEpoch(0))
     text +=
         ". The cluster exists, so do not format its voters. If most of them have permanently lost their "

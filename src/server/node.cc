@@ -4,6 +4,7 @@
 #include <list>
 #include <utility>
 
+#include "api/audit/topic_uses.h"
 #include "api/authorization.h"
 #include "api/cluster/metadata.h"
 #include "api/delivery/share_delivery.h"
@@ -80,8 +81,9 @@ class Node::Core : public ImageSubscriber,
              options_.is_controller, options_.registry_listener.has_value()})),
         events_(std::move(events)),
         security_(runtime, options_),
-        clients_(runtime, options_, descriptors_),
-        admin_(runtime, options_, security_, metrics_, static_cast<size_t>(descriptors_.admin)) {}
+        gate_(runtime, options_),
+        clients_(runtime, options_, gate_, descriptors_),
+        admin_(runtime, options_, security_, gate_, metrics_, static_cast<size_t>(descriptors_.admin)) {}
 
   void start();
   void stop();
@@ -90,6 +92,7 @@ class Node::Core : public ImageSubscriber,
   std::vector<io::Endpoint> bound() const { return clients_.bound(); }
   std::optional<io::Endpoint> admin_bound() const { return admin_.bound(); }
   audit::AuditLog* audit_log() { return audit_.get(); }
+  const NetworkGate& gate() const { return gate_; }
   AdminSide& admin_side() { return admin_; }
   RegistrySide* registry_side() { return registry_.get(); }
   std::string metadata_version() const {
@@ -110,6 +113,7 @@ class Node::Core : public ImageSubscriber,
   void check();
   void on_checked(const Status& checked);
   void open();
+  void apply_access(const ImageChange& change, bool has_new_values);
   void await_security(io::Task done);
   void on_storage(Result<Storage> opened);
   void watch_disks();
@@ -142,6 +146,7 @@ class Node::Core : public ImageSubscriber,
           ? nullptr
           : std::make_shared<audit::AuditLog>(process_runtime_, options_.node_id.value);
   NodeSecurity security_;
+  NetworkGate gate_;
   ClientSide clients_;
   std::optional<net::Peers> controller_peers_, broker_peers_;
   metrics::Registry metrics_{runtime_};
@@ -167,8 +172,8 @@ class Node::Core : public ImageSubscriber,
   io::Timer open_retry_;
   std::list<RemovedBatchesExpiry> removed_batches_;  // one for each directory
   config::Properties
-      stored_config_;  // dynamic values from the local log, until the first image replaces them
-  StoredMetadata::Replicas stored_replicas_;
+      stored_config_;      // dynamic values from the local log, until the first image replaces them
+  StoredMetadata stored_;  // until the storage is open
   bool starting_ = true;
   bool stopping_ = false;
   bool failed_ = false;
@@ -201,13 +206,11 @@ void Node::Core::check() {
   stalled_at_start_ = start_probe_.unanswered();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(
-      home_,
-      [this] {
-        return check_storage(runtime_.files(), options_, &stored_config_, &stored_replicas_,
-                             stalled_at_start_);
-      },
+      home_, [this] { return check_storage(runtime_.files(), options_, &stored_, stalled_at_start_); },
       [self = shared_from_this()](const Status& checked) {
         // The controller listeners serve before a quorum has confirmed any metadata.
+        self->gate_.update(self->stored_.image.get(), stored_networks(self->stored_, self->options_.node_id));
+        self->stored_config_ = self->stored_.node_configs[std::to_string(self->options_.node_id.value)];
         self->security_.reconfigure_tls(self->stored_config_, true);
         self->security_.when_reconfigured([core = self.get(), checked] { core->on_checked(checked); });
       });
@@ -266,7 +269,14 @@ void Node::Core::on_storage(Result<Storage> opened) {
   }
   if (!opened) return fail(opened.error());
   storage_.emplace(std::move(*opened));
-  storage_->former_replicas = std::move(stored_replicas_);
+  storage_->former_replicas = std::exchange(stored_, {}).replicas;
+  gate_.ask_for_voters([&raft = *storage_->raft] {
+    NetworkGate::Hosts hosts;
+    for (const auto& [id, voter] : raft.quorum().voters().nodes())
+      for (const VoterEndpoint& at : voter.endpoints)
+        if (!at.host.empty()) hosts.insert(at.host);
+    return hosts;
+  });
   if (stopping_) return shut_down();
   for (const auto& directory : storage_->directories)
     removed_batches_.emplace_back(runtime_, runtime_.directory_pool(directory->root()), directory->root());
@@ -356,9 +366,9 @@ void Node::Core::build_broker() {
                         clients_.bound(), open_files_, *broker_peers_},
       std::move(events));
   registry_ = std::make_unique<RegistrySide>(
-      RegistrySide::Parts{process_runtime_, options_, security_, broker_->partitions(), follower_->images(),
-                          *broker_peers_, controllers_->active(), authorization_.get(), audit_.get(),
-                          static_cast<size_t>(descriptors_.registry)},
+      RegistrySide::Parts{process_runtime_, options_, security_, gate_, broker_->partitions(),
+                          follower_->images(), *broker_peers_, controllers_->active(), authorization_.get(),
+                          audit_.get(), static_cast<size_t>(descriptors_.registry)},
       [this](const Error& error) { fail(error); });
   broker_->attach(*storage_->raft);
 }
@@ -375,6 +385,7 @@ void Node::Core::apply(ImageChange change, io::Task done) {
   // The first image comes when the log is read up to its high watermark. That is when Kafka's ACLs count as loaded.
   if (authorization_) authorization_->load(change.image->security().acls);
   const bool changed = std::ranges::any_of(change.delta->configs, bears_on_brokers);
+  apply_access(change, changed || starting_);
   if (change.delta->client_quotas) clients_.quotas().set_client_quotas(change.image->client_quotas());
   if (changed || starting_)
     for (const std::string& warning : configs_->new_ignored_keys(*change.image))
@@ -391,6 +402,18 @@ void Node::Core::apply(ImageChange change, io::Task done) {
   security_.reconfigure(values, starting_);
   if (!starting_) return done();
   await_security(std::move(done));
+}
+
+void Node::Core::apply_access(const ImageChange& change, bool has_new_values) {
+  if (change.delta->security)
+    follower_->when_published(change.image->end().offset, [this] { clients_.close_revoked(); });
+  if (!has_new_values && change.delta->brokers.empty() && change.delta->controllers.empty()) return;
+  const auto places = config::settings(authorizer::kTrustedNetworksKey,
+                                       ports::broker_values(options_.given, *change.image, options_.node_id));
+  const bool is_dynamic = !places.empty() && places.front().source != config::Source::kStaticBroker;
+  if (gate_.update(change.image.get(),
+                   is_dynamic ? std::optional<std::string>(places.front().value) : std::nullopt))
+    clients_.close_untrusted();
 }
 
 // Holds back the image, and so the opening of the broker listeners, until its stores and connection limits apply.
@@ -411,6 +434,13 @@ void Node::Core::serve_controllers() {
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
   services_->audit = audit_.get();
+  if (const int64_t interval_ms = options_.integer("moldau.audit.access.interval.ms");
+      audit_ && interval_ms > 0)
+    services_->topic_uses =
+        std::make_shared<api::TopicUses>(*audit_, runtime_.all_lanes().size(), from_ms(interval_ms));
+  services_->own_users = security_.own_users();
+  if (const auto admin = admin_.bound(); admin && options_.boolean("moldau.console.enable"))
+    services_->console_link = console_link(options_, *admin);
   services_->authorization = authorization_.get();
   if (broker_)
     services_->share_delivery = std::make_shared<api::ShareDelivery>(
@@ -606,6 +636,9 @@ std::vector<io::Endpoint> Node::bound() const {
 }
 std::optional<io::Endpoint> Node::admin_bound() const {
   return core_->admin_bound();
+}
+std::string Node::trusted_peers() const {
+  return core_->gate().text();
 }
 std::optional<io::Endpoint> Node::registry_bound() const {
   return core_->registry_side() ? core_->registry_side()->bound() : std::nullopt;

@@ -72,6 +72,7 @@ class Node {
   // The addresses that are really listened on, in the order of options().listeners (port 0 is any free one).
   std::vector<io::Endpoint> bound() const;
   std::optional<io::Endpoint> admin_bound() const;  // none: there is no admin port
+  std::string trusted_peers() const;                // who needs no login, as PeerTrust::text()
   // While the node starts or stops, the error says what it waits for.
   Result<std::shared_ptr<const ClusterImage>> image() const;
   std::optional<io::Endpoint> registry_bound() const;

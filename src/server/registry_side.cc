@@ -45,6 +45,14 @@ RegistrySide::RegistrySide(const Parts& parts, std::function<void(const Error&)>
   listener_ = std::make_unique<registry::RegistryListener>(registry::RegistryListener::Parts{
       parts.runtime, registry_->lane(), *registry_, parts.images, parts.audit, wanted->name,
       parts.security.of_listener(index), parts.security.sasl_of_listener(index), parts.max_connections});
+  if (!needs_login(parts.options, *wanted))
+    listener_->refuse_where([&gate = parts.gate, &logger = parts.runtime.logger()](std::string_view peer) {
+      if (gate.admits(peer)) return std::string();
+      const std::string why = gate.refusal(peer);
+      logger.limited(io::Level::kWarn, "net",
+                     fmt::format("refused a request from {} to the schema registry: {}", peer, why));
+      return why;
+    });
   listener_->listen(
       wanted->address, [this, on_failed = std::move(on_failed)](const io::IoResult<io::Endpoint>& bound) {
         if (bound)

@@ -11,6 +11,7 @@
 #include "ports/peer.h"
 #include "ports/registry.h"
 #include "server/options/node_options.h"
+#include "server/security/network_gate.h"
 #include "server/security/node_security.h"
 
 namespace moldau {
@@ -33,6 +34,7 @@ class RegistrySide {
     io::Runtime& runtime;
     const NodeOptions& options;
     const NodeSecurity& security;
+    const NetworkGate& gate;
     Partitions& partitions;
     ports::ImagesPort& images;
     ports::PeersPort& peers;

@@ -13,7 +13,10 @@
 #include "raft/driver/raft_directory.h"
 #include "raft/metadata/stored_metadata.h"
 #include "raft/repair/file_repair.h"
+#include "security/authorizer/trusted_networks.h"
 #include "server/applied_metadata.h"
+#include "server/options/access_options.h"
+#include "server/options/scram_argument.h"
 #include "server/storage_tiered.h"
 
 namespace moldau::server {
@@ -95,11 +98,7 @@ bool is_own_loopback(const NodeOptions& options, const io::Endpoint& at) {
   return loopback && (bound == host || bound.empty() || bound == "0.0.0.0" || bound == "::");
 }
 
-bool is_loopback_host(const std::string& host) {
-  const auto bytes = io::address_bytes(host);
-  return host == "localhost" || host.starts_with("localhost.") || host == "::1" ||
-         (bytes && bytes->size() == 4 && bytes->front() == 127);
-}
+using authorizer::is_loopback_host;
 
 // Whether no key names a host for this controller listener, so that the machine's name stands in.
 bool is_host_guessed(const NodeOptions& options, const std::string& listener) {
@@ -244,12 +243,11 @@ IdentityOptions configured_identity(const NodeOptions& options) {
   return {options.node_id, options.is_controller, options.log_dirs, options.metadata_log_dir};
 }
 
-Status check_storage(io::FileSystem& files, const NodeOptions& options, config::Properties* own_config,
-                     StoredMetadata::Replicas* own_replicas, const std::set<std::string>& stalled) {
+Status check_storage(io::FileSystem& files, const NodeOptions& options, StoredMetadata* found,
+                     const std::set<std::string>& stalled) {
   auto metadata =
       read_stored_metadata(files, options.metadata_log_dir, options.is_broker ? options.node_id : kNoBroker);
-  if (metadata && own_replicas) *own_replicas = std::move(metadata->replicas);
-  if (metadata && own_config) *own_config = metadata->node_configs[std::to_string(options.node_id.value)];
+  if (metadata && found) *found = *metadata;
   if (metadata && !metadata->has_records) TRY(check_metadata_place(files, options, stalled));
   // First, because the node may still start after UNSUPPORTED_VERSION.
   if (!config::is_tiering_enabled(options.given))
@@ -320,6 +318,9 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   }
   TRY_ASSIGN(storage.bootstrap, read_bootstrap_records(runtime.files(), options.metadata_log_dir,
                                                        !storage.identity.cluster_id.empty()));
+  if (options.is_controller)
+    TRY(add_scram_list(kInitialUsersKey, options.text(kInitialUsersKey), runtime.random(),
+                       storage.bootstrap));
   RaftOptions raft = raft_options(options, storage.identity);
   raft.own_endpoints = without_guessed_loopback(runtime.logger(), options, std::move(own_endpoints));
   raft.peers = peers;

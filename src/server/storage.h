@@ -34,10 +34,8 @@ IdentityOptions configured_identity(const NodeOptions& options);
 
 // Blocking and read-only. The refusal that the node would otherwise reach only after it has opened the metadata log and
 // begun an epoch: UNSUPPORTED_VERSION for feature levels, or a record that can't be replayed, or another cluster's id.
-// Without a store, also refuses a log with records in tiered storage. `own_config` gets the node's dynamic configuration as its log has it.
-Status check_storage(io::FileSystem& files, const NodeOptions& options,
-                     config::Properties* own_config = nullptr,
-                     StoredMetadata::Replicas* own_replicas = nullptr,
+// Without a store, also refuses a log with records in tiered storage. `found` gets what the metadata log has.
+Status check_storage(io::FileSystem& files, const NodeOptions& options, StoredMetadata* found = nullptr,
                      const std::set<std::string>& stalled = {});
 
 // The controllers in the configuration, without this node where it is recognisable.

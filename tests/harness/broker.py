@@ -15,6 +15,7 @@ MOLDAU = pathlib.Path(os.environ.get("MOLDAU", ROOT / "build" / "moldau")).absol
 READY = "Transitioning from RECOVERY to RUNNING"
 CLUSTER_ID = "bW9sZGF1LXRlc3RzLTAwMQ"
 CONTROLLER_ID = 3000
+CONSOLE_TOKEN = "of-the-tests"
 
 
 class Broker:
@@ -137,7 +138,8 @@ class MoldauBroker(Broker):
 
     def __init__(self, folder, properties=None, **named):
         self.admin_port = free_port()
-        super().__init__(folder, {"moldau.admin.listener": f"127.0.0.1:{self.admin_port}", **(properties or {})}, **named)
+        super().__init__(folder, {"moldau.admin.listener": f"127.0.0.1:{self.admin_port}", "moldau.console.token": CONSOLE_TOKEN,
+                                  **(properties or {})}, **named)
 
     def _command(self, path):
         if not MOLDAU.exists():

@@ -3,6 +3,7 @@ import contextlib
 import shutil
 import urllib.parse
 
+from .broker import CONSOLE_TOKEN
 from .venv import require
 
 FLAGS = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
@@ -17,7 +18,7 @@ def expect(subject, message=None):
 
 @contextlib.contextmanager
 def browser_page(url, *other_urls, **options):
-    """Yields an empty page. `options` are those of Playwright's new_context(), and `url` is the base of page.goto().
+    """Yields an empty page. `options` are those of Playwright's new_context(), and `url` is the base of page.goto(). It has the nodes' token.
 
     The block fails if one of its pages has an uncaught error, breaks its content security policy, opens a dialog such as alert(),
     crashes, or sends a request to an origin that none of the URLs has.
@@ -27,6 +28,8 @@ def browser_page(url, *other_urls, **options):
     api = require("playwright.sync_api")
     api.expect.set_options(timeout=TIMEOUT_MS)
     defaults = {"base_url": url, "viewport": {"width": 1280, "height": 800}, "locale": "en-US", "timezone_id": "UTC"}
+    defaults["storage_state"] = {"origins": [{"origin": "://".join(_origin(each)), "localStorage": [{"name": "moldau.token", "value": CONSOLE_TOKEN}]}
+                                             for each in (url, *other_urls)]}
     with api.sync_playwright() as playwright, contextlib.closing(playwright.chromium.launch(executable_path=program, args=FLAGS)) as browser:
         context = browser.new_context(**defaults | options)
         context.set_default_timeout(TIMEOUT_MS)

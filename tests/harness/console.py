@@ -7,7 +7,7 @@ import re
 import urllib.parse
 
 from . import ROOT
-from .broker import READY
+from .broker import CONSOLE_TOKEN, READY
 from .venv import require
 
 PREFIX = "/api/v1"
@@ -41,7 +41,7 @@ class Console:
     def __init__(self, node, host="127.0.0.1", timeout=30):
         self.host, self.port, self.timeout = host, getattr(node, "admin_port", node), timeout
         self.url = f"http://{host}:{self.port}/"
-        self.token = None
+        self.token = CONSOLE_TOKEN
         process = getattr(node, "process", None)
         if process and READY in process.output():  # the console follows the listeners by a moment
             process.wait_for_line(" is ready", timeout)

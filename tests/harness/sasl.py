@@ -40,6 +40,9 @@ def add_listener(broker, entries, name="SASL"):
     given[f"{prefix}.sasl.enabled.mechanisms"] = ",".join(entries)
     for mechanism, options in entries.items():
         given[f"{prefix}.{mechanism.lower()}.sasl.jaas.config"] = jaas(mechanism, **options)
+    if "OAUTHBEARER" in entries:  # a case may replace it
+        given[f"{prefix}.oauthbearer.sasl.server.callback.handler.class"] = (
+            f"{PACKAGE}.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")
     return port
 
 

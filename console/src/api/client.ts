@@ -34,6 +34,15 @@ export function setToken(token: string | null): void {
   store(TOKEN_KEY, token);
 }
 
+/** Keeps the token of a link that ends in #token=..., and removes it from the address. Returns whether there was one. */
+export function takeTokenFromLink(): boolean {
+  const token = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (token === null || !location.hash.startsWith("#token=")) return false;
+  setToken(token);
+  history.replaceState(null, "", "#/");
+  return true;
+}
+
 /** Reports a login or logout in another tab. Returns a function that stops the calls. */
 export function watchToken(changed: () => void): () => void {
   const onStorage = ({ key }: StorageEvent): void => {

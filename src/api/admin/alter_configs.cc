@@ -15,6 +15,7 @@
 #include "config/value.h"
 #include "protocol/messages/alter_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "security/authorizer/trusted_networks.h"
 
 namespace moldau::api {
 namespace {
@@ -215,6 +216,9 @@ class Preparation {
     }
     TRY_ASSIGN(const DynamicValues values,
                Kind<Request>::broker_values(resource, image_.configs(ConfigType::kBroker, name)));
+    if (const auto list = values.find(authorizer::kTrustedNetworksKey); list != values.end())
+      if (const auto valid = authorizer::TrustedNetworks::parse(list->second); !valid)
+        return invalid_request(valid.error().message);
     return config::validate_broker_change(
         {values, !name.empty()}, ports::broker_values(services_.configs.given(), image_, services_.node.id));
   }

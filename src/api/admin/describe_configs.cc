@@ -14,6 +14,7 @@
 #include "config/defaults.h"
 #include "config/documentation.h"
 #include "config/resolution.h"
+#include "config/secrets.h"
 #include "config/value.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
@@ -218,7 +219,8 @@ class Description {
     });
   }
 
-  void add(const Described& described) {
+  void add(Described& described) {
+    described.sensitive |= config::has_url_login(described.value.value_or(""));
     Entry& entry = answer_->configs.emplace_back();
     entry.name = described.name;
     entry.value.reset();
@@ -235,7 +237,7 @@ class Description {
       auto& synonym = entry.synonyms.emplace_back();
       synonym.name = place.key;
       synonym.value.reset();
-      if (!described.sensitive) synonym.value = place.value;
+      if (!described.sensitive && !config::has_url_login(place.value)) synonym.value = place.value;
       synonym.source = static_cast<int8_t>(place.source);
     }
   }

@@ -8,7 +8,9 @@
 #include "api/cluster/reports.h"
 #include "api/cluster/storage_request.h"
 #include "api/services.h"
+#include "base/json/json.h"
 #include "protocol/messages/describe_cluster.h"
+#include "security/authorizer/configuration.h"
 
 namespace moldau::api {
 namespace {
@@ -87,6 +89,24 @@ void wait_for_cluster(Services& services, Call call) {
   });
 }
 
+void reply_with_text(Call& call, std::string_view text) {
+  DescribeClusterResponse response;
+  response.report = as_bytes(text);
+  call.reply(response);
+}
+
+// The logins that a client must not take away.
+std::string logins_json(const Services& services, const Call& call) {
+  json::Array nodes, super_users;
+  for (const std::string& user : services.own_users) nodes.emplace_back("User:" + user);
+  if (const auto acls = authorizer::read_configuration(services.configs.given(), {}))
+    for (const std::string& principal : acls->rules.super_users) super_users.emplace_back(principal);
+  const ports::Principal& caller = call.client().principal;
+  return json::serialize(json::Object{{"caller", caller.type + ":" + caller.name},
+                                      {"nodes", std::move(nodes)},
+                                      {"super_users", std::move(super_users)}});
+}
+
 void handle_report_request(Services& services, Call call, const DescribeClusterRequest& request) {
   using enum ReportKind;
   ports::ReportRequest report{ReportKind{request.report}};
@@ -97,10 +117,14 @@ void handle_report_request(Services& services, Call call, const DescribeClusterR
   } else {
     // A backup has the credentials, so it needs the same permission as fetching the metadata log.
     // The metrics and the log name all topics and groups, so they need the permission that can grant any other.
+    // So does the console's token.
     auto operation = report.kind == kMetadataBackup ? AclOperation::kClusterAction : AclOperation::kDescribe;
-    if (report.kind == kMetrics || report.kind == kLog) operation = AclOperation::kAlter;
+    if (report.kind == kMetrics || report.kind == kLog || report.kind == kConsoleLink)
+      operation = AclOperation::kAlter;
     if (!require(services, call, operation, ResourceType::kCluster, kClusterResource)) return;
   }
+  if (report.kind == kConsoleLink) return reply_with_text(call, services.console_link);
+  if (report.kind == kLogins) return reply_with_text(call, logins_json(services, call));
   reply_with_report<DescribeClusterResponse>(
       services, std::move(call), report,
       {kHealth, kTraffic, kMetadataBackup, kClients, kTrafficHistory, kLagHistory, kVersion, kMetrics, kLog});
@@ -140,6 +164,8 @@ void handle_controller_describe_cluster(Services& services, Call call) {
   if (!is_only_a_node &&
       !require(services, call, AclOperation::kAlter, ResourceType::kCluster, kClusterResource))
     return;
+  if (ReportKind{request->report} == ReportKind::kConsoleLink)
+    return reply_with_text(call, services.console_link);
   if (request->report >= std::to_underlying(ReportKind::kVersion))
     return reply_with_report<DescribeClusterResponse>(
         services, std::move(call), {ReportKind{request->report}},

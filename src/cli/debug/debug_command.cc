@@ -10,6 +10,7 @@
 #include "base/escape.h"
 #include "cli/command_line.h"
 #include "cli/operate/all_commands.h"
+#include "config/secrets.h"
 #include "operations/admin/config_keys.h"
 #include "operations/admin/text_reports.h"
 
@@ -73,8 +74,8 @@ class Bundle {
     for (const ConfigEntry& entry : configs.front().entries) {
       if (entry.source == config::Source::kDefault) continue;
       const std::string value = entry.value.value_or("");
-      const bool may_have_login = value.contains("://") && (value.contains('@') || value.contains('?'));
-      const bool hidden = entry.sensitive || may_have_login || may_be_secret(resource.kind, entry.name);
+      const bool hidden =
+          entry.sensitive || config::has_url_login(value) || may_be_secret(resource.kind, entry.name);
       text += escape_controls(fmt::format("{}={}  ({})", entry.name, hidden ? "[hidden]" : value,
                                           source_name(entry.source))) +
               '\n';

@@ -44,7 +44,7 @@ std::string encode_response(const Result<Snapshot>& response) {
   std::string text = fmt::format("ok {} {}", response->ports.bootstrap, response->ports.admin);
   for (const Snapshot::Node& node : response->nodes)
     text += fmt::format(" {} {}", name_of(node.state), node.pid);
-  text += response->has_console ? " console" : " -";
+  text += " console=" + response->console_token;
   for (const NodePorts& node : response->ports.chosen)
     text += fmt::format(" {} {} {}", node.broker, node.controller, node.admin);
   // Last, and after a word, so that an older program reads the rest.
@@ -69,7 +69,7 @@ Result<Snapshot> decode_response(std::string_view text) {
     valid = valid && in && name != std::end(kStateNames);
     if (valid) node.state = static_cast<NodeState>(name - std::begin(kStateNames));
   }
-  snapshot.has_console = in >> word && word == "console";
+  if (in >> word && word.starts_with("console=")) snapshot.console_token = word.substr(word.find('=') + 1);
   for (NodePorts node; in >> node.broker >> node.controller >> node.admin;)
     snapshot.ports.chosen.push_back(node);
   in.clear();

@@ -33,7 +33,7 @@ struct Snapshot {
   };
   Ports ports;
   std::array<Node, kNodeCount> nodes;  // those beyond ports.node_count() stay stopped
-  bool has_console = false;
+  std::string console_token = {};      // empty: the console is off
 
   const Node& node(int id) const { return nodes.at(static_cast<size_t>(id - 1)); }
   bool operator==(const Snapshot&) const = default;

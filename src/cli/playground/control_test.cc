@@ -68,8 +68,9 @@ TEST(PlaygroundLayout, PortRangesAndOverridesAreChecked) {
        {Ports{100, 106}, Ports{103, 100}, Ports{65530, 1}, Ports{0, 100}, Ports{1, INT32_MAX}})
     EXPECT_FALSE(check_ports(ports));
   EXPECT_TRUE(check_overrides({"num.partitions=3"}));
-  EXPECT_TRUE(enables_console({"num.partitions=3"}));
-  EXPECT_FALSE(enables_console({"moldau.console.enable=true", "moldau.console.enable = False"}));
+  EXPECT_EQ(console_token({"num.partitions=3"}, "t"), "t");
+  EXPECT_EQ(console_token({"moldau.console.token=u"}, "t"), "u");
+  EXPECT_EQ(console_token({"moldau.console.enable=true", "moldau.console.enable = False"}, "t"), "");
   for (const char* text : {"num.partitions", "=3", " log.dirs =/var/lib/moldau", "listeners=PLAINTEXT://:1"})
     EXPECT_FALSE(check_overrides({text})) << text;
 }

@@ -1,6 +1,7 @@
 #include "cli/playground/description.h"
 
 #include "cli/playground/folder.h"
+#include "http/url.h"
 
 namespace moldau::cli::playground {
 
@@ -15,12 +16,15 @@ Description describe_nodes(const Snapshot& snapshot, const std::string& folder) 
   }
   const std::string admin = loopback_address(ports.forwards() ? ports.admin : ports.admin_of(1));
   const std::string registry = registry_urls(ports);
-  return {{{"bootstrap_server", bootstrap_servers(ports)},
-           {"admin", admin},
-           {"console", snapshot.has_console ? Cell("http://" + admin + "/") : Cell()},
-           {"schema_registry_url", registry.empty() ? Cell() : Cell(registry)},
-           {"folder", folder}},
-          {std::move(nodes)}};
+  return {
+      {{"bootstrap_server", bootstrap_servers(ports)},
+       {"admin", admin},
+       {"console", snapshot.console_token.empty()
+                       ? Cell()
+                       : Cell("http://" + admin + "/#token=" + http::form_encode(snapshot.console_token))},
+       {"schema_registry_url", registry.empty() ? Cell() : Cell(registry)},
+       {"folder", folder}},
+      {std::move(nodes)}};
 }
 
 }  // namespace moldau::cli::playground

@@ -45,14 +45,17 @@ Status check_overrides(const std::vector<std::string>& overrides) {
   return {};
 }
 
-bool enables_console(const std::vector<std::string>& overrides) {
+std::string console_token(const std::vector<std::string>& overrides, std::string token) {
   bool enabled = true;
   for (const std::string_view text : overrides) {
     const size_t equals = text.find('=');
-    if (config::trim(text.substr(0, equals)) == "moldau.console.enable")
-      enabled = equal_ignoring_case(config::trim(text.substr(equals + 1)), "true");
+    const std::string_view key = config::trim(text.substr(0, equals)),
+                           value = config::trim(text.substr(equals + 1));
+    if (key == "moldau.console.enable") enabled = equal_ignoring_case(value, "true");
+    if (key == "moldau.console.token") token = value;
   }
-  return enabled;
+  if (!enabled) token.clear();
+  return token;
 }
 
 std::string loopback_address(int port) {

@@ -44,7 +44,8 @@ struct Ports {
 Status check_ports(const Ports& ports);
 // INVALID_REQUEST: an override is not key=value, or sets a key that the layout depends on.
 Status check_overrides(const std::vector<std::string>& overrides);
-bool enables_console(const std::vector<std::string>& overrides);
+// `token`, unless an override sets another one. Empty if the console is off.
+std::string console_token(const std::vector<std::string>& overrides, std::string token);
 
 std::string loopback_address(int port);
 std::string bootstrap_servers(const Ports& ports);

@@ -78,7 +78,7 @@ void Nodes::update() {
 }
 
 Snapshot Nodes::snapshot() const {
-  Snapshot snapshot{setup_.ports, {}, enables_console(setup_.overrides)};
+  Snapshot snapshot{setup_.ports, {}, console_token(setup_.overrides, setup_.console_token)};
   for (size_t i = 0; i < nodes_.size(); ++i)
     snapshot.nodes[i] = {nodes_[i].process.is_paused() ? NodeState::kPaused : nodes_[i].state,
                          nodes_[i].process.pid()};

@@ -9,6 +9,7 @@
 #include "cli/playground/control.h"
 #include "http/http.h"
 #include "io/posix/posix_runtime.h"
+#include "io/posix/posix_sources.h"
 
 namespace moldau::cli::playground {
 
@@ -19,6 +20,8 @@ struct Setup {
   Ports ports;
   std::vector<std::string> overrides;  // key=value, for each node
   bool fresh = false;
+  // One for all nodes, because the playground's admin port leads to any of them.
+  std::string console_token = io::PosixRandom().uuid().text();
 };
 
 class Nodes {

@@ -43,7 +43,9 @@ Status Supervisor::open() {
     for (int id = 1; id <= setup_.ports.node_count(); ++id) TRY(nodes_.check_ports_are_free(id));
   }
   TRY_ASSIGN(control_, listen_for_control(setup_.folder));
-  return prepare_nodes(setup_.folder, setup_.ports, setup_.properties, setup_.fresh);
+  return prepare_nodes(setup_.folder, setup_.ports,
+                       setup_.properties + "moldau.console.token=" + setup_.console_token + "\n",
+                       setup_.fresh);
 }
 
 int64_t Supervisor::count(NodeState state) const {

@@ -69,6 +69,7 @@ Status run_user_set(Session& session, const UserOptions& options) {
   for (const std::string& warning : user_name_warnings(name)) session.warn(warning);
   TRY_ASSIGN(const std::string password, read_new_password(session, options.password_file));
   for (const std::string& warning : password_warnings(password)) session.warn(warning);
+  const bool existed = !find_users(session.cluster, {name}).value_or(Users()).empty();
   Credentials changed;
   for (const ScramMechanism mechanism : options.mechanisms()) {
     if (const Status done = set_credential(session.cluster, name, mechanism, password, options.iterations);
@@ -83,6 +84,9 @@ Status run_user_set(Session& session, const UserOptions& options) {
                   changed.size() == 1 ? fmt::format(" for {}", sasl::name_of(changed.begin()->first)) : ""),
       credentials_table({{name, changed}}));
   if (changed.empty()) return {};
+  if (existed && session.is_read_by_person())
+    session.warn(
+        "clients that have the former password can no longer log in, and Moldau closes their connections");
   const auto has_changed = [&](const Credentials& now) { return std::ranges::includes(now, changed); };
   for (const auto& credential : wait_for_credentials(session.cluster, name, has_changed))
     if (!changed.contains(credential.first))
@@ -96,6 +100,10 @@ Status run_user_delete(Session& session, const UserOptions& options) {
   std::vector<std::string> changed;
   const std::vector<ScramMechanism> mechanisms = options.mechanisms();
   for (const std::string& name : std::set<std::string>(options.names.begin(), options.names.end())) {
+    if (const Status unused = check_no_node_logs_in_as(session.cluster, name); !unused) {
+      session.failed(unused.error());
+      continue;
+    }
     size_t missing = 0, deleted = 0;
     for (const ScramMechanism mechanism : mechanisms) {
       const Status done = delete_credential(session.cluster, name, mechanism);
@@ -162,9 +170,10 @@ void add_user_actions(CommandLine& line) {
       ->capture_default_str();
 
   add_mechanism_option(
-      add_user_action(line, "delete",
-                      "delete the credentials of users; their ACLs, tokens and connections stay",
-                      run_user_delete, options),
+      add_user_action(
+          line, "delete",
+          "delete the credentials of users, which closes their connections; their ACLs and tokens stay",
+          run_user_delete, options),
       *options);
 }
 

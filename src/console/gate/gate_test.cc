@@ -34,24 +34,16 @@ TEST(Guards, RefuseOtherOrigins) {
   EXPECT_FALSE(check_origin(head_with("Host: a\r\nOrigin: http://a"), {.is_https = true}));
 }
 
-TEST(Guards, ALocalClientHasALoopbackAddressAndHostAndNoProxy) {
+TEST(Guards, APasswordCrossesNoNetworkUnencrypted) {
   for (const char* peer : {"127.0.0.1", "127.1.2.3", "::1", "::ffff:127.0.0.1"})
     for (const std::string host : {"localhost:1", "127.0.0.1", "[::1]:1"})
-      EXPECT_TRUE(is_local(head_with("Host: " + host), peer)) << peer << host;
+      EXPECT_FALSE(login_restriction(head_with("Host: " + host), peer, {})) << peer << host;
   for (const char* peer : {"", "192.0.2.1", "::ffff:192.0.2.1", "::11", "2001:db8::1"})
-    EXPECT_FALSE(is_local(head_with("Host: localhost"), peer)) << peer;
-  for (const std::string rest : {"127.example", "192.0.2.1", "localhost\r\nForwarded: for=a",
-                                 "localhost\r\nX-Forwarded-For:", "localhost\r\nX-Real-IP: ::1"})
-    EXPECT_FALSE(is_local(head_with("Host: " + rest), "127.0.0.1")) << rest;
-}
-
-TEST(Guards, RestrictRemoteClients) {
-  for (const bool needs_login : {false, true}) {
-    EXPECT_FALSE(restriction(true, needs_login, {}));
-    EXPECT_FALSE(restriction(false, needs_login, {.allow_remote = true}));
-    EXPECT_TRUE(restriction(false, needs_login, {}).value().contains("moldau.console.allow.remote"));
-    EXPECT_EQ(restriction(false, needs_login, {.is_https = true}).has_value(), !needs_login);
-  }
+    EXPECT_TRUE(login_restriction(head_with("Host: localhost"), peer, {})) << peer;
+  for (const std::string host : {"127.example", "192.0.2.1"})
+    EXPECT_TRUE(login_restriction(head_with("Host: " + host), "127.0.0.1", {})) << host;
+  EXPECT_FALSE(login_restriction(head_with("Host: a"), "192.0.2.1", {.is_https = true}));
+  EXPECT_FALSE(login_restriction(head_with("Host: a"), "192.0.2.1", {.allow_remote = true}));
 }
 
 TEST(Guards, ReadTypesEncodingsAndTokens) {

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/ascii.h"
+#include "security/authorizer/trusted_networks.h"
 
 namespace moldau::console {
 namespace {
@@ -36,14 +37,6 @@ bool is_ipv4(std::string_view text) {
 // No DNS name has a colon, so the exact syntax does not matter.
 bool is_ipv6(std::string_view text) {
   return text.contains(':') && has_only(text, "0123456789abcdef:.");
-}
-
-bool is_loopback_address(std::string_view address) {
-  constexpr std::string_view kMapped = "::ffff:";
-  if (address == "::1" || address == "0:0:0:0:0:0:0:1") return true;
-  if (address == "::ffff:7f00:1") return true;  // as browsers spell ::ffff:127.0.0.1
-  if (address.starts_with(kMapped)) address.remove_prefix(kMapped.size());
-  return address.starts_with("127.") && is_ipv4(address);
 }
 
 std::string canonical_name(std::string_view name) {
@@ -101,22 +94,21 @@ bool has_json_type(const http::RequestHead& head) {
          lower_case(without_blanks(type.substr(0, type.find(';')))) == "application/json";
 }
 
-bool is_local(const http::RequestHead& head, std::string_view peer) {
-  if (head.header("forwarded") || head.header("x-forwarded-for") || head.header("x-real-ip")) return false;
-  const std::string host = host_of(head);
-  return is_loopback_address(peer) && (host == "localhost" || is_loopback_address(host));
-}
-
-std::optional<std::string> restriction(bool is_local_client, bool needs_login, const GuardOptions& options) {
-  if (is_local_client || options.allow_remote) return std::nullopt;
-  if (!needs_login)
-    return "This cluster has no login, so records and changes are available only at localhost on the node's "
-           "own machine. "
-           "To allow them from other machines, set moldau.console.allow.remote=true.";
-  if (options.is_https) return std::nullopt;
+std::optional<std::string> login_restriction(const http::RequestHead& head, std::string_view peer,
+                                             const GuardOptions& options) {
+  if (options.is_https || options.allow_remote ||
+      (authorizer::is_loopback_host(peer) && authorizer::is_loopback_host(host_of(head))))
+    return std::nullopt;
   return "A login from another machine needs HTTPS, which protects the password. Set "
          "moldau.admin.security.protocol=SSL, "
          "or allow plain HTTP with moldau.console.allow.remote=true.";
+}
+
+std::optional<std::string> token_restriction(bool has_token, const GuardOptions& options) {
+  if (has_token || options.allow_remote) return std::nullopt;
+  return "Records and changes need this node's token. Open the link that the node prints when it is ready, "
+         "or that the "
+         "command moldau console prints.";
 }
 
 std::string_view bearer_token(const http::RequestHead& head) {

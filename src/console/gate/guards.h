@@ -17,6 +17,7 @@ struct GuardOptions {
   std::vector<std::string> hosts;  // besides localhost and IP addresses
   bool is_https = false;
   bool allow_remote = false;  // moldau.console.allow.remote
+  std::string token = {};     // for a console without a login; empty: none
 };
 
 // Against DNS rebinding, in which another site points its own name at this node. Error: POLICY_VIOLATION.
@@ -26,10 +27,12 @@ Status check_origin(const http::RequestHead& head, const GuardOptions& options);
 // A page of another site cannot send this type without the server's consent.
 bool has_json_type(const http::RequestHead& head);
 
-// Whether the client is on this machine, and not a proxy for other machines.
-bool is_local(const http::RequestHead& head, std::string_view peer);
-// Why the client may not log in if `needs_login`, and otherwise why it may not use restricted operations. Nothing: it may.
-std::optional<std::string> restriction(bool is_local_client, bool needs_login, const GuardOptions& options);
+// These say why the client may not go on. Nothing: it may.
+// Whether its password would cross a network unencrypted. This protects the user, and grants nothing.
+std::optional<std::string> login_restriction(const http::RequestHead& head, std::string_view peer,
+                                             const GuardOptions& options);
+// For the restricted operations of a console without a login.
+std::optional<std::string> token_restriction(bool has_token, const GuardOptions& options);
 
 std::string_view bearer_token(const http::RequestHead& head);  // empty if there is none
 bool accepts_gzip(const http::RequestHead& head);

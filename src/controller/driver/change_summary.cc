@@ -9,6 +9,7 @@
 #include "config/auto_heal.h"
 #include "config/keys.h"
 #include "config/resolution.h"
+#include "config/secrets.h"
 #include "metadata/defaults.h"
 #include "metadata/lost_ends.h"
 #include "metadata/security/acl_filter.h"
@@ -67,7 +68,7 @@ std::string setting_text(ConfigType type, const protocol::ConfigRecord& record) 
   if (!record.value) return name + " deleted";
   const bool is_mirror_state = type == ConfigType::kTopic && record.name.starts_with(kMirrorKey);
   const bool sensitive = key ? key->type == config::Type::kPassword : !is_mirror_state;  // L2
-  return name + "=" + (sensitive ? "[hidden]" : quote(*record.value));
+  return name + "=" + (sensitive || config::has_url_login(*record.value) ? "[hidden]" : quote(*record.value));
 }
 
 std::string resource_text(const ConfigResource& resource) {

@@ -128,6 +128,8 @@ bool Server::Connection::take_request() {
 
 void Server::Connection::dispatch(Request request) {
   in_.erase(0, request.head.size);
+  if (auto refused = server_.guard_ ? server_.guard_(request) : std::nullopt)
+    return answer(std::move(*refused), false, request.head.method != "HEAD");
   for (const auto& [handler, traffic] : server_.handlers_) {
     if (!handler->serves(request.head.path)) continue;
     handler_ = handler;

@@ -41,6 +41,9 @@ class Server {
 
   // A request goes to the last added handler that serves its path. The handler outlives the connections.
   void add(Handler& handler, Traffic traffic) { handlers_.emplace_front(&handler, traffic); }
+  // It sees each request before the handlers, and returns a refusal or nothing.
+  using Guard = std::function<std::optional<Response>(const Request&)>;
+  void set_guard(Guard guard) { guard_ = std::move(guard); }
   io::IoResult<io::Endpoint> listen(io::Transport& transport, const io::Endpoint& at);
   // While it is false, the port stays bound, but each new connection is closed at once.
   void set_accepting(bool is_accepting) { is_accepting_ = is_accepting; }
@@ -54,6 +57,7 @@ class Server {
   io::Lane& lane_;
   const ServerOptions options_;
   std::list<std::pair<Handler*, Traffic>> handlers_;
+  Guard guard_;
   size_t buffered_bytes_ = 0;
   size_t application_requests_ = 0;  // being handled or responded to
   std::atomic<bool> is_accepting_ = true;

@@ -91,6 +91,16 @@ void ListenerMechanisms::start(std::string_view mechanism, io::Lane& lane, Start
       lane, [started = std::move(started), made = std::move(made)]() mutable { started(std::move(made)); });
 }
 
+bool ListenerMechanisms::is_revoked(std::string_view mechanism, const Identity& identity, bool is_node,
+                                    const io::Lane& lane) const {
+  const auto scram = scram_mechanism_named(mechanism);
+  if (!scram || (is_node && identity.name == node_user_)) return false;
+  if (identity.token_authenticated)
+    return images_->current(lane).security().token(identity.credential) == nullptr;
+  const auto keys = Users(*this, lane).user(*scram, identity.name);
+  return !keys || keys->stored_key != identity.credential;
+}
+
 // The key has to be the same on all nodes and after restarts, as real salts are. It is a directory id of the first broker: that
 // is random, and the only API that shows it to users needs the same ACL as the list of users. A key from a credential or from
 // delegation.token.secret.key would let any client test guesses of that secret offline.

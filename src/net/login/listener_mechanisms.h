@@ -23,12 +23,16 @@ class ListenerMechanisms final : public net::SaslListener {
   // SCRAM credentials are metadata, and controllers have to authenticate before they have any. So a controller listener also
   // accepts the SCRAM login that this controller itself uses.
   void accept_own_login(const LoginSettings& login);
+  // A new password for the nodes' own user does not stop the replication that is under way.
+  void spare_nodes_of(std::string user) { node_user_ = std::move(user); }
   // `images` outlives the connections.
   void serve(const ports::ImagesPort& images) { images_ = &images; }
   void close();
 
   const Options& options() const override { return options_; }
   void start(std::string_view mechanism, io::Lane& lane, Started started) override;
+  bool is_revoked(std::string_view mechanism, const Identity& identity, bool is_node,
+                  const io::Lane& lane) const override;
 
  private:
   class Users;
@@ -47,6 +51,7 @@ class ListenerMechanisms final : public net::SaslListener {
   const std::string own_decoy_key_;  // until a broker has registered
   Options options_;
   std::optional<OwnLogin> own_login_;
+  std::optional<std::string> node_user_;
   const ports::ImagesPort* images_ = nullptr;
   std::unique_ptr<KeyRefresher> keys_;  // null without signed tokens
   std::string default_realm_;

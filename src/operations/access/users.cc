@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "base/arena.h"
+#include "base/json/json.h"
 #include "io/posix/posix_sources.h"
+#include "operations/admin/text_reports.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
 #include "security/sasl/scram_salt.h"
@@ -20,6 +23,15 @@ Status alter_credential(Cluster& cluster, const std::string& name, sasl::ScramMe
   if (result.error_code == 0) return {};
   return std::unexpected(answer_error(fmt::format("user {}, {}", name, sasl::name_of(mechanism)),
                                       result.error_code, result.error_message));
+}
+
+Status add_logins(std::string_view report, VitalLogins& logins) {
+  TRY_ASSIGN(const json::Value value, json::parse(report));
+  logins.caller = json::as_string(json::find(&value, "caller")).value_or("");
+  for (const auto& [name, into] : {std::pair("nodes", &logins.nodes), {"super_users", &logins.super_users}})
+    if (const json::Value* list = json::find(&value, name); list && list->is_array())
+      for (const json::Value& each : list->get_array()) into->emplace(json::as_string(&each).value_or(""));
+  return {};
 }
 
 }  // namespace
@@ -53,6 +65,67 @@ Credentials wait_for_credentials(Cluster& cluster, const std::string& name,
         !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the change"))
       return now;
   }
+}
+
+// The first request gets the salts, and the second has the keys that the passwords give with those.
+Result<std::map<std::string, bool>> compare_passwords(Cluster& cluster,
+                                                      const std::map<std::string, std::string>& passwords) {
+  std::map<std::string, bool> equal;
+  if (passwords.empty()) return equal;
+  protocol::DescribeUserScramCredentialsRequest request{.compares_passwords = true};
+  request.users.emplace();
+  for (const auto& entry : passwords) request.users->push_back({entry.first});
+  TRY_ASSIGN(const auto salts, cluster.ask(request));
+  Arena keys;
+  request.users->clear();
+  for (const auto& result : salts->results) {
+    const auto password = passwords.find(std::string(result.user));
+    if (password == passwords.end()) continue;
+    std::vector<protocol::DescribeUserScramCredentialsRequest::Candidate> stored;
+    for (const auto& info : result.credential_infos) {
+      const auto mechanism = sasl::scram_mechanism_of_type(info.mechanism);
+      if (!mechanism || info.salt.empty() || info.iterations < 1 ||
+          info.iterations > sasl::kMaxScramIterations)
+        continue;
+      const std::string salted =
+          sasl::salted_password(*mechanism, password->second, as_text(info.salt), info.iterations);
+      stored.push_back({as_bytes(keys.keep(sasl::stored_key(*mechanism, salted)))});
+    }
+    if (!stored.empty()) request.users->push_back({password->first, std::move(stored)});
+  }
+  if (request.users->empty()) return equal;
+  TRY_ASSIGN(const auto compared, cluster.ask(request));
+  for (const auto& result : compared->results)
+    if (!result.credential_infos.empty() && !result.credential_infos.front().salt.empty())
+      equal[std::string(result.user)] =
+          std::ranges::all_of(result.credential_infos, [](const auto& info) { return info.has_stored_key; });
+  return equal;
+}
+
+Result<VitalLogins> read_vital_logins(Cluster& cluster) {
+  TRY(cluster.learn_brokers());
+  VitalLogins logins;
+  for (const auto& [broker, text] : request_broker_texts(cluster, ReportKind::kLogins, cluster.timeout())) {
+    if (!text)
+      return fail(text.error().code, fmt::format("broker {}: {}", broker.value, text.error().message));
+    TRY(add_logins(*text, logins));
+  }
+  if (logins.caller.empty()) return fail(ErrorCode::kBrokerNotAvailable, "no broker is active");
+  return logins;
+}
+
+Status check_no_node_logs_in_as(Cluster& cluster, const std::string& name) {
+  TRY(cluster.learn_brokers());
+  for (const auto& [broker, text] :
+       request_broker_texts(cluster, ReportKind::kLogins, cluster.short_timeout()))
+    if (VitalLogins logins; text && add_logins(*text, logins) && logins.nodes.contains("User:" + name))
+      return fail(
+          ErrorCode::kPolicyViolation,
+          fmt::format(
+              "broker {} logs in to the other nodes as user {}. First give the nodes another user, as "
+              "docs/deploy/users.md describes",
+              broker.value, name));
+  return {};
 }
 
 Status set_credential(Cluster& cluster, const std::string& name, sasl::ScramMechanism mechanism,

@@ -88,7 +88,8 @@ class StoredMetadataReader {
                           voters_,
                           has_records ? std::optional(tiered_.ids()) : std::nullopt,
                           node_configs_,
-                          std::move(replicas_)};
+                          std::move(replicas_),
+                          std::make_shared<const ClusterImage>(image)};
   }
 
  private:

@@ -14,6 +14,8 @@
 
 namespace moldau {
 
+class ClusterImage;
+
 struct StoredMetadata {
   bool has_records = false;  // the log or a snapshot has any, or can't be read
   // Both as of the end of the log. They are empty if the files are damaged, which opening the log reports.
@@ -28,6 +30,8 @@ struct StoredMetadata {
   // The partitions that were assigned to one broker at any point, with the position of the last record that says so.
   using Replicas = std::map<TopicPartition, OffsetAndEpoch>;
   Replicas replicas;
+  std::shared_ptr<const ClusterImage>
+      image;  // without topics and configurations; null if the files are damaged
 };
 
 // Blocking and read-only. Replays the newest snapshot and the log without the records of topics and configurations.

@@ -58,6 +58,8 @@ void RegistryListener::stop() {
 
 std::optional<http::Response> RegistryListener::check(const http::Request& request) {
   const http::RequestHead& head = request.head;
+  if (std::string why = refuses_ ? refuses_(request.peer) : ""; !why.empty())
+    return response_of({Code::kDenied, "Forbidden: " + why});
   if (login_ && !head.header("authorization")) return response_of({Code::kUnauthorized, "Unauthorized"});
   // Otherwise any web page could change the schemas of a registry that its visitor can reach.
   if (head.header("origin") && head.method != "GET" && head.method != "HEAD")

@@ -27,6 +27,10 @@ class RegistryListener final : private http::Handler {
 
   explicit RegistryListener(Parts parts);
 
+  // Before listen(). `reason` is empty for an address that may use the registry.
+  void refuse_where(std::function<std::string(std::string_view peer)> reason) {
+    refuses_ = std::move(reason);
+  }
   void listen(io::Endpoint at, std::function<void(io::IoResult<io::Endpoint>)> done);
   // Until then, the node is starting, and closes each connection. After a 503, Java's client would not try its other URLs.
   void open();
@@ -40,6 +44,7 @@ class RegistryListener final : private http::Handler {
   void respond(uint64_t number, http::Response response);
 
   const Parts p_;
+  std::function<std::string(std::string_view)> refuses_;
   std::optional<HttpLogin> login_;
   http::Server server_;
   std::map<uint64_t, Done> pending_;  // each holds a connection, which must not leave the lane

@@ -19,6 +19,7 @@ struct Identity {
   std::string name;  // of a principal of type User
   bool token_authenticated = false;
   std::optional<WallMs> expires;  // when the credential does
+  std::string credential = {};    // with SCRAM: the user's stored key, or the token's id
 };
 
 struct ServerStep {

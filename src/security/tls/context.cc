@@ -193,6 +193,11 @@ Result<std::shared_ptr<const Context>> Context::load(Settings settings, Roles ro
   }
   if (roles.accepts && stores.keys.keys.empty())
     return invalid_config("there is no key store. Set ssl.keystore.location");
+  if (roles.accepts && settings.client_auth != ClientAuth::kNone && stores.trust.trusted.empty())
+    return invalid_config(
+        "ssl.client.auth asks for client certificates, but there is no trust store, so any customer of a "
+        "public "
+        "authority could log in. Set ssl.truststore.location");
   if (roles.accepts) {
     TRY_ASSIGN(context->server_, make_ssl_context(settings, stores, false, files));
   }

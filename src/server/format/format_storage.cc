@@ -12,7 +12,7 @@
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
 #include "raft/metadata/node_identity.h"
-#include "server/format/scram_argument.h"
+#include "server/options/scram_argument.h"
 #include "server/storage.h"
 
 namespace moldau::server {

@@ -20,6 +20,8 @@
 #include "coordinator/group/assignor/simple_assignor.h"
 #include "object_store/open/endpoint.h"
 #include "security/authorizer/configuration.h"
+#include "security/authorizer/trusted_networks.h"
+#include "server/options/access_options.h"
 #include "server/options/security_options.h"
 
 namespace moldau::server {
@@ -333,10 +335,8 @@ Status read_listeners(NodeOptions& options) {
     const auto voter = std::ranges::find(options.voters, options.node_id, &Voter::id);
     if (voter == options.voters.end() || voter->address.host.empty() || is_wildcard(voter->address.host))
       continue;
-    const auto is_loopback = [](const std::string& host) {
-      return host == "localhost" || host == "::1" || host.starts_with("127.");
-    };
-    if (is_loopback(voter->address.host) && !added.address.host.empty() && !is_loopback(added.address.host))
+    if (authorizer::is_loopback_host(voter->address.host) && !added.address.host.empty() &&
+        !authorizer::is_loopback_host(added.address.host))
       continue;  // nothing listens at the entry
     // The other nodes reach a static voter's first controller listener at its entry, and its others at that host.
     if (l.name == options.controller_listener_names.front() && l.address.port != 0 &&
@@ -544,6 +544,7 @@ class OptionsChecker {
     if (run(read_admin_listener)) run(check_admin_port);
     run(check_console_hosts);
     run(check_audit_log);
+    run(check_access_options);
     if (has_listeners && has_secrets) run(check_security_options);
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);

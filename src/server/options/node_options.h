@@ -44,6 +44,8 @@ struct NodeOptions {
   bool is_admin_listener_default = true;  // if so, the node starts even if the port is in use
   std::string version = "unknown";        // of this program; whoever starts the node knows it
   size_t descriptor_limit = 0;            // of the process, likewise; 0: none
+  bool in_container = false;              // likewise
+  std::string console_token;              // likewise; empty: no request has it
   // The arguments that give `moldau storage` this configuration, for commands in error messages.
   std::string config_arguments;
 

@@ -65,6 +65,10 @@ Result<io::Transport*> NodeSecurity::load_sasl(const ListenerSecurity& listener,
     if (listener.to_controllers) mechanisms->accept_own_login(*settings.login);
   }
   if (!settings.login) return &below;
+  if (const auto* own = std::get_if<sasl::ScramLogin>(&settings.login->details)) {
+    own_users_.insert(own->user);
+    if (mechanisms) mechanisms->spare_nodes_of(own->user);
+  }
   TRY_ASSIGN(auto login, sasl::make_login_transport(runtime_, below, *std::move(settings.login), true));
   return logins_.emplace_back(std::move(login)).get();
 }

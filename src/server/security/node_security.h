@@ -2,6 +2,7 @@
 // Owner: the control lane. The transports may be used on any lane.
 #pragma once
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,10 @@ class NodeSecurity {
 
   io::Transport* tls_of(std::string_view listener) const;  // without SASL; null if the listener has no TLS
 
+  const std::set<std::string>& own_users() const {
+    return own_users_;
+  }  // of this node's logins with a password
+
   void add_metrics(metrics::Registry& registry) const;
 
   // The node's dynamic configuration has changed. Values that a starting node reads may be the result of several valid
@@ -60,6 +65,7 @@ class NodeSecurity {
   std::vector<io::Transport*> listeners_;
   std::vector<std::unique_ptr<sasl::ListenerMechanisms>> sasl_;  // in the same order
   std::vector<std::unique_ptr<io::Transport>> logins_;
+  std::set<std::string> own_users_;
   std::vector<std::string> ignored_keys_;  // that the last warning named
   io::Transport* admin_ = nullptr;
   io::Transport* to_controllers_ = nullptr;

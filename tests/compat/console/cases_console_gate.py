@@ -13,7 +13,7 @@ from harness.console import Console, specification
 from harness.waiting import wait_until
 
 JSON = {"Content-Type": "application/json"}
-REMOTE = {"X-Forwarded-For": "192.0.2.1"}
+REMOTE = {"Host": "192.0.2.1"}
 SESSION = "/api/v1/session"
 TOPICS = "/api/v1/topics"
 
@@ -73,23 +73,24 @@ def console_guards_its_routes(context):
     assert raw("GET", "/", {"Sec-Fetch-Site": "cross-site"}).status == 200  # a link to the page
 
     refused(raw("POST", TOPICS, {"Content-Type": "text/plain"}, '{"name":"a"}'), 415)
-    refused(raw("POST", TOPICS, JSON, "{"), 400, "not valid JSON")
-    refused(raw("POST", TOPICS, JSON, " " * (5 << 20)), 413)
-    refused(raw("POST", TOPICS, JSON, json.dumps(["\\"] + [0] * 300_000)), 413, "values")
-    refused(raw("POST", TOPICS, JSON, json.dumps({"other": '"' + "," * 400_000})), 400)
+    allowed = JSON | bearer(console)
+    refused(raw("POST", TOPICS, allowed, "{"), 400, "not valid JSON")
+    refused(raw("POST", TOPICS, allowed, " " * (5 << 20)), 413)
+    refused(raw("POST", TOPICS, allowed, json.dumps(["\\"] + [0] * 300_000)), 413, "values")
+    refused(raw("POST", TOPICS, allowed, json.dumps({"other": '"' + "," * 400_000})), 400)
     refused(raw("GET", TOPICS + "/%zz"), 400)
     refused(raw("GET", "/api/v1/other"), 404)
     refused(raw("POST", SESSION, JSON, credentials("a")), 400, "needs no login")
     assert raw("PUT", TOPICS).headers["Allow"] == "GET, HEAD, POST"
 
     assert console.get("/session")["restriction"] is None
-    for remote in (REMOTE, {"Host": "kafka.example"}):
-        assert "moldau.console.allow.remote" in raw("GET", SESSION, remote).json()["restriction"]
-        assert raw("GET", TOPICS, remote).json()["topics"] == []
+    for stranger in ({}, {"Authorization": "Bearer wrong"}):  # a proxy on this machine looks the same
+        assert "moldau console" in raw("GET", SESSION, stranger).json()["restriction"]
+        assert raw("GET", TOPICS, stranger).json()["topics"] == []
         for method, path, operation in operations():
             if "x-restricted" in operation:
-                refused(raw(method, "/api/v1" + path.format(topic="a", broker=1), JSON | remote), 403, "moldau.console.allow.remote")
-    assert raw("POST", TOPICS, JSON, '{"name":"a"}'.ljust(4 << 20)).status == 200
+                refused(raw(method, "/api/v1" + path.format(topic="a", broker=1), JSON | stranger), 403, "token")
+    assert raw("POST", TOPICS, JSON | bearer(console), '{"name":"a"}'.ljust(4 << 20)).status == 200
 
     idle = [socket.create_connection(("127.0.0.1", node.admin_port), 30) for _ in range(70)]
     assert raw("GET", "/ready").status == 204 and idle[0].recv(1) == b""

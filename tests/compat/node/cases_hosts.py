@@ -18,12 +18,11 @@ def first_example(name, number):
 
 
 @network_case(within=120, full=False)
-def the_first_example_of_the_manual_runs_on_three_hosts(context):
+def the_manuals_cluster_without_logins_runs_on_three_hosts(context):
     hosts = Hosts(context)
     for name, number in hosts.numbers.items():
         hosts.launch(name, first_example(name, number))
     hosts.wait_ready()
-    manual.follow("docs/deploy/first-cluster.md", hosts.named["a"].wrapper, context.folder)
     hosts.assert_replicates()
     voters = {1: ("a", 9093), 2: ("b", 9093), 3: ("c", 9093)}
     wait_until(lambda: hosts.endpoints("b", 9093, 2) == voters, 30, lambda: hosts.endpoints("b", 9093, 2))

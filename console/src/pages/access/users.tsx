@@ -110,8 +110,7 @@ export function Users({ address }: { address: Address }): VNode {
           onClose={close}
         >
           <p>
-            The user can no longer log in, and its console sessions end at once. Its ACLs, quotas, tokens and open Kafka
-            connections stay.
+            The user can no longer log in, and its connections and console sessions end at once. Its ACLs, quotas and tokens stay.
           </p>
         </Dialog>
       ))}

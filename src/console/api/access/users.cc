@@ -64,6 +64,7 @@ Result<json::Object> set_user(const Call& call) {
 
 Result<json::Object> delete_user(const Call& call) {
   TRY_ASSIGN(const std::string name, user_parameter(call));
+  TRY(client::check_no_node_logs_in_as(call.cluster, name));
   bool existed = false;
   for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
     const Status deleted = client::delete_credential(call.cluster, name, mechanism);

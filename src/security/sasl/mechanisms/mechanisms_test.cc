@@ -121,6 +121,7 @@ TEST(ScramTest, FinalMessageNeedsTheWholeNonceEvenWithAValidProof) {
            server->step(without_proof + ",p=" + protocol::to_base64(as_bytes(proof)), kNow);
   };
   EXPECT_TRUE(accepts("c=biws,r=" + nonce));
+  EXPECT_TRUE(accepts("c=biws,r=" + std::string(kClientNonce) + nonce));
   EXPECT_FALSE(accepts("c=biws,r=x" + nonce));
   EXPECT_FALSE(accepts("c=biws,r=" + nonce + "x"));
   EXPECT_FALSE(accepts("c=biws,r=" + std::string(kServerNonce)));

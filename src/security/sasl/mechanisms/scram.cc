@@ -79,7 +79,8 @@ class ScramServer final : public ServerMechanism {
     });
     look_up(*name);
     channel_binding_ = base64(message.substr(0, header->size));
-    nonce_.insert(0, (*attributes)[1].second);
+    client_nonce_ = (*attributes)[1].second;
+    nonce_.insert(0, client_nonce_);
     std::string response = fmt::format("r={},s={},i={}", nonce_, base64(keys_.salt), keys_.iterations);
     transcript_ = fmt::format("{},{},", bare, response);
     return ServerStep{std::move(response), std::nullopt};
@@ -94,11 +95,13 @@ class ScramServer final : public ServerMechanism {
       if (!token) return;
       identity_.name = token->owner;
       identity_.expires = token->expires;
+      identity_.credential = name;
       token_password_ = base64(token->hmac);
       known_ = true;
     } else if (auto keys = users_->user(mechanism_, name); keys && keys->iterations >= kMinScramIterations) {
       identity_.name = name;
       keys_ = *std::move(keys);
+      identity_.credential = keys_.stored_key;
       known_ = true;
     }
   }
@@ -119,10 +122,8 @@ class ScramServer final : public ServerMechanism {
     // Some clients send "n,," here although their first message had an authorization id.
     if ((*attributes)[0].second != channel_binding_ && (*attributes)[0].second != base64("n,,"))
       return reject("the final SCRAM message has a wrong channel binding");
-    if ((*attributes)[1].second != nonce_) {  // S2
-      return reject(
-          "the final SCRAM message has a wrong nonce; librdkafka before 2.6.1 sends such a message");
-    }
+    if ((*attributes)[1].second != nonce_ && (*attributes)[1].second != client_nonce_ + nonce_)  // S2
+      return reject("the final SCRAM message has a wrong nonce");
     // Token ids are random, so an unknown one need not cost the same time.
     if (identity_.token_authenticated && known_)
       keys_ = derive_scram_keys(mechanism_, token_password_, keys_.salt, keys_.iterations);
@@ -144,7 +145,7 @@ class ScramServer final : public ServerMechanism {
 
   ScramMechanism mechanism_;
   std::unique_ptr<ScramUsers> users_;
-  std::string nonce_;
+  std::string nonce_, client_nonce_;
   ScramDecoy decoy_;
   std::string transcript_;  // RFC 5802's AuthMessage so far
   std::string channel_binding_;

@@ -2,7 +2,7 @@
 //
 // Invariants
 //   S1  an unknown user or token gets a challenge like a known one, and fails where a wrong password fails
-//   S2  the client's final nonce equals the whole nonce of the challenge
+//   S2  the client's final nonce is the whole nonce of the challenge. librdkafka before 2.6.1 puts its own part before it again
 //   S3  the client accepts a bounded number of iterations, and completes only after it has verified the server's signature
 #pragma once
 #include <memory>

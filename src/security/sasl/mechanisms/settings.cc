@@ -285,11 +285,14 @@ Result<UnsecuredTokens> read_unsecured_tokens(const Scope& scope) {
         "{} cannot check OAUTHBEARER tokens. Set {}={}oauthbearer.OAuthBearerValidatorCallbackHandler.",
         handler, scope.full_name("sasl.server.callback.handler.class"), kKafkaPackage));
   }
-  if (handler.empty() && !scope.text("sasl.oauthbearer.jwks.endpoint.url").empty()) {
-    return invalid_config(fmt::format(
-        "sasl.oauthbearer.jwks.endpoint.url is set, but the listener would accept unsigned tokens. "
-        "Set {}={}oauthbearer.OAuthBearerValidatorCallbackHandler.",
-        scope.full_name("sasl.server.callback.handler.class"), kKafkaPackage));
+  if (handler.empty()) {
+    return invalid_config(
+        fmt::format("OAUTHBEARER has no validator, so any client could log in as any user. Set "
+                    "{0}={1}oauthbearer.OAuthBearerValidatorCallbackHandler and "
+                    "sasl.oauthbearer.jwks.endpoint.url. Only for development, the class "
+                    "{1}oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler accepts "
+                    "unsigned tokens.",
+                    scope.full_name("sasl.server.callback.handler.class"), kKafkaPackage));
   }
   TRY_ASSIGN(const config::Properties options, scope.options());
   JwtRules rules;

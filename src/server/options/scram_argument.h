@@ -15,4 +15,8 @@ namespace moldau::server {
 // malformed one may be a password.
 Status add_scram_argument(std::string_view argument, io::Random& random, RecordBuffer& records);
 
+// The same for the value of `key`, which has such arguments with semicolons between them.
+Status add_scram_list(std::string_view key, std::string_view list, io::Random& random, RecordBuffer& records);
+Status check_scram_list(std::string_view key, std::string_view list);
+
 }  // namespace moldau::server

@@ -1,4 +1,4 @@
-#include "server/format/scram_argument.h"
+#include "server/options/scram_argument.h"
 
 #include <fmt/format.h>
 
@@ -17,8 +17,7 @@ namespace {
 using ScramFields = std::map<std::string_view, std::string_view>;
 
 std::unexpected<Error> invalid_scram_argument(std::string_view why) {
-  return invalid_config(
-      fmt::format("--add-scram: {}. Example: 'SCRAM-SHA-512=[name=alice,password=secret]'", why));
+  return invalid_config(fmt::format("{}. Example: 'SCRAM-SHA-512=[name=alice,password=secret]'", why));
 }
 
 // Quotes are removed, but protect no comma.
@@ -75,9 +74,7 @@ Result<std::string> salted_password_of(const ScramFields& fields, sasl::ScramMec
   return base64_field(fields, "saltedpassword");
 }
 
-}  // namespace
-
-Status add_scram_argument(std::string_view argument, io::Random& random, RecordBuffer& records) {
+Status add_credential(std::string_view argument, io::Random& random, RecordBuffer& records) {
   argument = config::trim(argument);
   const size_t equals = argument.find('=');
   const auto mechanism = sasl::scram_mechanism_named(argument.substr(0, equals));
@@ -98,6 +95,36 @@ Status add_scram_argument(std::string_view argument, io::Random& random, RecordB
                                                   as_bytes(stored_key), as_bytes(server_key), iterations},
               0);
   return {};
+}
+
+Status from_source(std::string_view source, Status status) {
+  if (!status) status.error().message.insert(0, std::string(source) + ": ");
+  return status;
+}
+
+}  // namespace
+
+Status add_scram_argument(std::string_view argument, io::Random& random, RecordBuffer& records) {
+  return from_source("--add-scram", add_credential(argument, random, records));
+}
+
+// A password may have a semicolon, so only one that follows a bracket separates.
+Status add_scram_list(std::string_view key, std::string_view list, io::Random& random,
+                      RecordBuffer& records) {
+  while (!config::trim(list).empty()) {
+    const size_t end = std::min(list.find("];"), list.size() - 1) + 1;
+    TRY(from_source(key, add_credential(list.substr(0, end), random, records)));
+    list.remove_prefix(std::min(end + 1, list.size()));
+  }
+  return {};
+}
+
+Status check_scram_list(std::string_view key, std::string_view list) {
+  struct AnySalt : io::Random {
+    uint64_t next() override { return 0x1234'5678'9abc'def0; }
+  } random;
+  RecordBuffer unused;
+  return add_scram_list(key, list, random, unused);
 }
 
 }  // namespace moldau::server
