@@ -107,12 +107,13 @@ Status list(Session& session, const ListOptions& options) {
 // ---- describe
 
 Table members_table(const GroupInfo& group) {
-  Table table{"members", {"member", "instance", "client", "host", "partitions"}, {}};
+  Table table{"members", {"member", "instance", "client", "host", "partitions", "user"}, {}};
   for (const GroupMember& member : group.members) {
     std::vector<std::string> partitions;
     for (const auto& [topic, numbers] : member.assignment)
       for (int32_t number : numbers) partitions.push_back(fmt::format("{}-{}", topic, number));
-    table.rows.push_back({member.id, Cell(member.instance_id), member.client_id, member.host, partitions});
+    table.rows.push_back(
+        {member.id, Cell(member.instance_id), member.client_id, member.host, partitions, Cell(member.user)});
   }
   return table;
 }
@@ -184,7 +185,8 @@ Result<GroupProgress> read_progress(Session& session, const GroupInfo& group, La
 }
 
 Result<Description> describe_one(Session& session, const std::string& name, LagReading& reading) {
-  TRY_ASSIGN(const GroupInfo group, describe_group(session.cluster, name));
+  TRY_ASSIGN(GroupInfo group, describe_group(session.cluster, name));
+  add_users(session.cluster, group);
   TRY_ASSIGN(GroupProgress progress, read_progress(session, group, reading));
   const TotalLag total = total_lag(progress.lags);
   const std::string members =

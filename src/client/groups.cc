@@ -131,6 +131,18 @@ Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name) {
   return found;
 }
 
+void add_users(Cluster& cluster, GroupInfo& group) {
+  if (group.members.empty()) return;
+  const auto reply = cluster.ask_broker(
+      group.coordinator, protocol::DescribeGroupsRequest{.groups = {group.name}, .report_users = true},
+      cluster.short_timeout(), {5, protocol::DescribeGroupsRequest::kVersions.last});
+  if (!reply || reply->message.groups.empty()) return;
+  std::map<std::string_view, std::string_view> users;
+  for (const auto& user : reply->message.groups.front().users) users[user.member_id] = user.principal;
+  for (GroupMember& member : group.members)
+    if (const auto found = users.find(member.id); found != users.end()) member.user = found->second;
+}
+
 Result<std::vector<ListedGroup>> list_groups(Cluster& cluster, std::vector<Error>& failures) {
   TRY(cluster.learn_brokers());
   std::vector<Cluster::Ask<protocol::ListGroupsRequest>> asks;

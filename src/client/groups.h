@@ -32,6 +32,7 @@ struct GroupMember {
   std::optional<std::string> instance_id;
   std::map<std::string, std::vector<int32_t>> assignment;  // partitions by topic
   std::optional<StreamsTasks> tasks;  // in a streams group; `assignment` has the input of the active ones
+  std::optional<std::string> user;    // its principal, after add_users(); none: unknown
 };
 
 struct GroupInfo {
@@ -45,6 +46,9 @@ struct GroupInfo {
 
 // Groups of all kinds. A group that isn't there: GROUP_ID_NOT_FOUND.
 Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name);
+
+// Apache Kafka does not know them, and neither does a new coordinator before a member's next heartbeat.
+void add_users(Cluster& cluster, GroupInfo& group);
 
 // Each kind of group has its own request, and a coordinator does not report which one applies. This tries them in turn.
 // `describe(request)` sends one to the coordinator, and returns read_group() of the response's group.

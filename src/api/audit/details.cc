@@ -4,6 +4,7 @@
 
 #include "config/keys.h"
 #include "config/resolution.h"
+#include "config/secrets.h"
 #include "io/logger.h"
 #include "metadata/cluster_image.h"
 #include "security/authorizer/acl.h"
@@ -16,7 +17,7 @@ bool is_public_config(const json::Value& entry) {
   const std::string_view name = json::as_string(json::find(&entry, "name")).value_or(""),
                          value = json::as_string(json::find(&entry, "value")).value_or("");
   constexpr std::string_view kLogLevels[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
-  if (value.contains("://") && (value.contains('@') || value.contains('?'))) return false;
+  if (config::has_url_login(value)) return false;
   if (const config::Key* key = config::find_broker_key(name)) return key->type != config::Type::kPassword;
   for (const auto keys : {config::topic_keys(), config::group_keys(), config::client_metrics_keys()})
     if (const config::Key* key = config::find(keys, name)) return key->type != config::Type::kPassword;

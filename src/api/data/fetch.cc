@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/access.h"
+#include "api/audit/topic_uses.h"
 #include "api/cluster/outdated_lookups.h"
 #include "api/data/current_leader.h"
 #include "api/data/fetch_topics.h"
@@ -354,6 +355,17 @@ void count(Fetch& fetch) {
   session.uncounted_fetches = 0;
 }
 
+void audit_reads(const Fetch& fetch) {
+  const Uuid* last = nullptr;
+  for (const auto& [cursor, outcome] : fetch.fetched) {
+    const Uuid& topic = cursor->part.partition.topic_id;
+    if (outcome.records.length == 0 || (last && *last == topic)) continue;
+    last = &topic;
+    fetch.services.topic_uses->note(audit::Kind::kRead, fetch.call, topic, fetch.lane,
+                                    fetch.services.image(fetch.lane));
+  }
+}
+
 // The partitions whose outcomes may be news, by turn.
 std::vector<FetchPosition*> changed_positions(const Fetch& fetch) {
   std::vector<FetchPosition*> positions;
@@ -379,6 +391,7 @@ void repeat_idle(const Fetch& fetch, const FetchPosition& position, FetchRespons
 void answer(Fetch& fetch) {
   if (answer_throttled(fetch)) return;
   count(fetch);
+  if (fetch.services.topic_uses && !is_from_replica(fetch.request)) audit_reads(fetch);
   FetchResponse response;
   response.takes_synced_offsets = is_from_replica(fetch.request);
   std::vector<io::FileRange> ranges;

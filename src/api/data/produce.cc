@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "api/access.h"
+#include "api/audit/topic_uses.h"
 #include "api/cluster/outdated_lookups.h"
 #include "api/data/current_leader.h"
 #include "api/data/requested_acks.h"
@@ -30,6 +31,7 @@ struct PendingProduce {
     std::string name;
     Uuid id;
     std::vector<ProduceResponse::PartitionProduceResponse> partitions;
+    Uuid found;  // its id, also if the request has only the name
   };
 
   explicit PendingProduce(Call&& asked) : call(std::move(asked)) {}
@@ -137,8 +139,8 @@ ports::AppendRequest plan(const ClusterImage& image, const Access& access, const
     const TopicImage* known = find_topic(image, topic, by_id);
     const bool denied = (known || !by_id) && !access.allows(AclOperation::kWrite, ResourceType::kTopic,
                                                             known ? known->name : topic.name);
-    auto& answered =
-        pending.topics.emplace_back(PendingProduce::Topic{std::string(topic.name), topic.topic_id, {}});
+    auto& answered = pending.topics.emplace_back(
+        PendingProduce::Topic{std::string(topic.name), topic.topic_id, {}, known ? known->id : Uuid()});
     answered.partitions.resize(topic.partition_data.size());
     for (uint32_t i = 0; i < topic.partition_data.size(); ++i) {
       const auto& data = topic.partition_data[i];
@@ -203,6 +205,18 @@ void answer_nothing(Call& call, const PendingProduce& pending) {
   call.reply_nothing();
 }
 
+void audit_writes(const Services& services, const PendingProduce& pending) {
+  const io::Lane& lane = pending.call.lane();
+  for (const PendingProduce::Topic& topic : pending.topics)
+    if (std::ranges::any_of(topic.partitions, [](const auto& partition) {
+          // Records that were not acknowledged in time are in the log all the same.
+          return partition.error_code == 0 ||
+                 ErrorCode{partition.error_code} == ErrorCode::kRequestTimedOut ||
+                 ErrorCode{partition.error_code} == ErrorCode::kNotEnoughReplicasAfterAppend;
+        }))
+      services.topic_uses->note(audit::Kind::kWrite, pending.call, topic.found, lane, services.image(lane));
+}
+
 void finish(Services& services, Call& call, PendingProduce& pending, int16_t acks) {
   if (acks == 0) return answer_nothing(call, pending);
   ProduceResponse response = put_together(pending);
@@ -239,6 +253,7 @@ void handle_produce(Services& services, Call asked) {
           fill(*pending, pending->topics[topic].partitions[partition], std::move(outcomes[i]),
                pending->call.version());
         }
+        if (services.topic_uses) audit_writes(services, *pending);
         finish(services, pending->call, *pending, acks);
       });
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/audit/topic_uses.h"
 #include "api/cluster/outdated_lookups.h"
 #include "api/data/current_leader.h"
 #include "api/throttling.h"
@@ -62,6 +63,9 @@ void reply_to_share_fetch(Services& services, Call& call, SharePartitionResults 
     bytes += kPartitionBytes + length;
     if (length == 0) continue;
     pruned_fetch_counters(services, call.lane()).answered(id, length, false);
+    if (services.topic_uses)
+      services.topic_uses->note(audit::Kind::kRead, call, id.topic_id, call.lane(),
+                                services.image(call.lane()));
     if (fetched.copy.empty()) {
       data.records = protocol::Records::external(ranges.size(), length);
       ranges.push_back(std::move(fetched.records));

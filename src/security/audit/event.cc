@@ -19,7 +19,7 @@ void shorten_texts(Event& event) {
 }
 
 std::string format_event(const Event& event, WallMs time, int32_t node) {
-  constexpr std::string_view kKinds[] = {"change", "login", "denial"};
+  constexpr std::string_view kKinds[] = {"change", "login", "denial", "read", "write"};
   const auto known = [](const std::string& text) { return text.empty() ? json::Value() : json::Value(text); };
   std::string line = json::serialize(json::Object{
       {"time", fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(time / 1000), time % 1000)},

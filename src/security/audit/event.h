@@ -11,7 +11,7 @@ namespace moldau::audit {
 inline constexpr std::string_view kOk = "OK";
 inline constexpr size_t kMaxTextBytes = 1024;
 
-enum class Kind : uint8_t { kChange, kLogin, kDenial };
+enum class Kind : uint8_t { kChange, kLogin, kDenial, kRead, kWrite };
 
 struct Actor {
   std::string user = {};  // as in ACLs; empty: unknown

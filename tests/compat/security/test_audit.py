@@ -170,3 +170,18 @@ def test_a_stalled_audit_file_delays_no_change_and_loses_no_line(context, tmp_pa
         moldau(node, "topic create a b")
         moldau(node, "produce a", input=b"x")
         wait_until(lambda: {event["resource"] for event in events(node)} == {"topic:a", "topic:b"}, 30, "the lines in the node's log")
+
+
+def test_audit_has_the_first_read_and_write_of_each_user_and_topic(context):
+    node = context.new_broker({"offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1"}, kind="moldau").start()
+    moldau(node, "topic create orders jobs empty --partitions 3")
+    for _ in range(2):
+        for topic in ("orders", "jobs"):
+            moldau(node, f"produce {topic}", input=b"a\nb\n")
+        moldau(node, "consume orders empty --from beginning --exit")
+    moldau(node, "consume jobs --share-group workers --max-records 1")
+    node.stop()
+    found = [(event["event"], event["action"], event["resource"]) for kind in ("write", "read")
+             for event in events(node, event=kind, user="User:ANONYMOUS", address="127.0.0.1")]
+    assert list(dict.fromkeys(found)) == [("write", "Produce", "topic:orders"), ("write", "Produce", "topic:jobs"),
+                                          ("read", "Fetch", "topic:orders"), ("read", "ShareFetch", "topic:jobs")]

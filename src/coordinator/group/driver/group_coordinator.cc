@@ -52,6 +52,19 @@ GroupClient client_of(const ports::RequestContext& caller, bool transactional = 
   return {caller.client_id, caller.client_host(), caller.version, transactional, caller.topic_access};
 }
 
+std::string principal_of(const ports::RequestContext& caller) {
+  return caller.client ? caller.client->principal.type + ":" + caller.client->principal.name : "";
+}
+
+// For the heartbeats of KIP-848 and its successors. A member's first heartbeat may get its id in the response.
+void note_user(HostedGroups& groups, const auto& request, const auto& outcome, const std::string& principal,
+               Moment now) {
+  if (!outcome) return;
+  const std::optional<std::string_view> given = outcome->response.member_id;
+  groups.users().note(request.group_id, request.member_id.empty() ? given.value_or("") : request.member_id,
+                      principal, now.now);
+}
+
 template <class Response>
 Result<ports::KeptAny> perform_outcome(HostedGroups& groups, ShardOperation& operation,
                                        Outcome<Response> outcome) {
@@ -145,10 +158,12 @@ void GroupCoordinator::park(std::string_view group, Command command, Plan plan) 
 }
 
 void GroupCoordinator::serve(const protocol::JoinGroupRequest& request, Command command) {
-  park(request.group_id, std::move(command), [&](auto& groups, const auto& client, auto reply, Moment now) {
-    const CallId call = groups.park_join(std::move(reply));
-    return groups.shard().join(request, client, call, runtime_.random().uuid(), now);
-  });
+  const std::string principal = principal_of(command.context);
+  park(request.group_id, std::move(command),
+       [&, principal](auto& groups, const auto& client, auto reply, Moment now) {
+         const CallId call = groups.park_join(std::move(reply), {std::string(request.group_id), principal});
+         return groups.shard().join(request, client, call, runtime_.random().uuid(), now);
+       });
 }
 
 void GroupCoordinator::serve(const protocol::SyncGroupRequest& request, Command command) {
@@ -176,9 +191,14 @@ void GroupCoordinator::operate(std::string_view group, Command command, Plan pla
 }
 
 void GroupCoordinator::serve(const protocol::HeartbeatRequest& request, Command command) {
-  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto&, Moment now) {
-    return Outcome<protocol::HeartbeatResponse>{{.error_code = code(groups.shard().heartbeat(request, now))}};
-  });
+  const std::string principal = principal_of(command.context);
+  operate(request.group_id, std::move(command),
+          [&, principal](HostedGroups& groups, const auto&, Moment now) {
+            const ErrorCode error = groups.shard().heartbeat(request, now);
+            if (error == ErrorCode::kNone)
+              groups.users().note(request.group_id, request.member_id, principal, now.now);
+            return Outcome<protocol::HeartbeatResponse>{{.error_code = code(error)}};
+          });
 }
 
 void GroupCoordinator::serve(const protocol::LeaveGroupRequest& request, Command command) {
@@ -190,18 +210,26 @@ void GroupCoordinator::serve(const protocol::ConsumerGroupHeartbeatRequest& requ
   if (!consumer_options_.enabled) return command.answer(fail(ErrorCode::kUnsupportedVersion));
   const Status valid = consumer::check_heartbeat(request, command.context.version, consumer_options_);
   if (!valid) return command.answer(std::unexpected(valid.error()));
-  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
-    const Uuid fresh = request.member_id.empty() ? runtime_.random().uuid() : Uuid();
-    return groups.shard().consumers().heartbeat(request, client, fresh, now);
-  });
+  const std::string principal = principal_of(command.context);
+  operate(request.group_id, std::move(command),
+          [&, principal](HostedGroups& groups, const auto& client, Moment now) {
+            const Uuid fresh = request.member_id.empty() ? runtime_.random().uuid() : Uuid();
+            auto outcome = groups.shard().consumers().heartbeat(request, client, fresh, now);
+            note_user(groups, request, outcome, principal, now);
+            return outcome;
+          });
 }
 
 void GroupCoordinator::serve(const protocol::ShareGroupHeartbeatRequest& request, Command command) {
   if (const Status valid = share_group::check_heartbeat(request); !valid)
     return command.answer(std::unexpected(valid.error()));
-  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
-    return groups.shares().heartbeat(request, client, now);
-  });
+  const std::string principal = principal_of(command.context);
+  operate(request.group_id, std::move(command),
+          [&, principal](HostedGroups& groups, const auto& client, Moment now) {
+            auto outcome = groups.shares().heartbeat(request, client, now);
+            note_user(groups, request, outcome, principal, now);
+            return outcome;
+          });
 }
 
 void GroupCoordinator::serve(const protocol::OffsetCommitRequest& request, Command command) {
@@ -273,6 +301,7 @@ void GroupCoordinator::serve(const protocol::OffsetFetchRequest& request, Comman
 
 void GroupCoordinator::serve(const protocol::DescribeGroupsRequest& request, Command command) {
   const auto plan = [&, version = command.context.version](auto& hosted, size_t i, Arena& arena, Effects&) {
+    if (request.report_users) return hosted.describe_users(request.groups[i], arena);
     return request.report_rebalances ? hosted.describe_rebalances(request.groups[i], arena)
                                      : hosted.shard().classic().describe(request.groups[i], version, arena);
   };
@@ -335,10 +364,11 @@ void GroupCoordinator::serve(const protocol::StreamsGroupHeartbeatRequest& reque
   if (!serves_streams_) return command.answer(fail(ErrorCode::kUnsupportedVersion));
   if (const Status valid = streams::check_heartbeat(request); !valid)
     return command.answer(std::unexpected(valid.error()));
-  const auto plan = [&request, missing = command.missing_topics](
+  const auto plan = [&request, missing = command.missing_topics, principal = principal_of(command.context)](
                         HostedGroups& groups, const GroupClient& client,
                         Moment now) -> Result<Outcome<streams::HeartbeatResponse>> {
     auto outcome = groups.shard().streams_groups().heartbeat(request, client, now);
+    note_user(groups, request, outcome, principal, now);
     if (outcome && missing && !outcome->missing_topics.topics.empty())
       *missing = ports::self_contained(std::move(outcome->missing_topics));
     return outcome;

@@ -48,6 +48,10 @@ Status HostedGroups::perform(ShardOperation& operation, Effects effects) {
     // A change of membership takes effect even if its record is not stored. A change that is replayed does not.
     for (GroupEvent& event : effects.events)
       note_event(event, stored == ErrorCode::kNone || !effects.replay, operation.now().wall_ms);
+    for (const JoinReply& join : effects.joins)
+      if (auto joiner = joiners_.extract(join.call); joiner && join.response.error_code == 0)
+        users_.note(joiner.mapped().group, join.response.member_id, joiner.mapped().principal,
+                    operation.now().now);
     respond_to_parked(operation, joins_, effects.joins);
     respond_to_parked(operation, syncs_, effects.syncs);
     if (!effects.then) break;
@@ -75,6 +79,18 @@ protocol::DescribeGroupsResponse::DescribedGroup HostedGroups::describe_rebalanc
   if (!shard_.groups().find(group)) out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
   for (const RebalanceHistory::Entry& entry : rebalances_.of(group))
     out.rebalances.push_back({entry.at_ms, entry.epoch, arena.keep(entry.reason)});
+  return out;
+}
+
+protocol::DescribeGroupsResponse::DescribedGroup HostedGroups::describe_users(std::string_view group,
+                                                                              Arena& arena) const {
+  protocol::DescribeGroupsResponse::DescribedGroup out;
+  out.group_id = group;
+  if (!shard_.groups().find(group))
+    out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
+  else if (const MemberUsers::Members* members = users_.of(group))
+    for (const auto& [id, member] : *members)
+      out.users.push_back({arena.keep(id), arena.keep(member.principal)});
   return out;
 }
 
@@ -178,6 +194,7 @@ void HostedGroups::on_deadline(ShardOperation& operation) {
 
 void HostedGroups::on_unloaded() {
   share_changes_.on_unloaded();
+  joiners_.clear();
   for (auto& [call, callback] : std::exchange(joins_, {})) callback(fail(ErrorCode::kNotCoordinator));
   for (auto& [call, callback] : std::exchange(syncs_, {})) callback(fail(ErrorCode::kNotCoordinator));
 }

@@ -9,6 +9,7 @@
 #include "coordinator/group/driver/share_state_changes.h"
 #include "coordinator/group/group_sample.h"
 #include "coordinator/group/group_shard.h"
+#include "coordinator/group/member_users.h"
 #include "coordinator/group/rebalance_history.h"
 #include "coordinator/group/share/share_kind.h"
 #include "coordinator/runtime/shard.h"
@@ -35,6 +36,10 @@ class HostedGroups final : public Shard {
     ports::ShareStatePort& state;
   };
 
+  struct Joiner {
+    std::string group, principal;
+  };
+
   HostedGroups(ShardIdentity identity, const GroupOptions& options, const ShareParts& share,
                io::Logger& logger)
       : identity_(std::move(identity)),
@@ -47,11 +52,15 @@ class HostedGroups final : public Shard {
 
   GroupShard& shard() { return shard_; }
   share_group::ShareKind& shares() { return shares_; }
+  MemberUsers& users() { return users_; }
   ShareStateChanges& share_changes() { return share_changes_; }
   // Fails with the code for the client if the records could not be appended.
   Status perform(ShardOperation& operation, Effects effects);
   // Keeps a callback until an effect has the reply for the returned id.
-  CallId park_join(Callback reply) { return joins_.emplace(++last_call_, std::move(reply)).first->first; }
+  CallId park_join(Callback reply, Joiner joiner) {
+    joiners_.emplace(++last_call_, std::move(joiner));
+    return joins_.emplace(last_call_, std::move(reply)).first->first;
+  }
   CallId park_sync(Callback reply) { return syncs_.emplace(++last_call_, std::move(reply)).first->first; }
   // The topics of the last change that deleted any, sorted. Request handlers learn of a deletion later than the shard.
   const std::vector<Uuid>& deleted_topics() const { return deleted_topics_; }
@@ -59,6 +68,8 @@ class HostedGroups final : public Shard {
   // For a group of either kind. The result has only its id, and its rebalances or GROUP_ID_NOT_FOUND.
   protocol::DescribeGroupsResponse::DescribedGroup describe_rebalances(std::string_view group,
                                                                        Arena& arena) const;
+  // Likewise, with the users of its members.
+  protocol::DescribeGroupsResponse::DescribedGroup describe_users(std::string_view group, Arena& arena) const;
 
   Status replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId producer) override {
     return shard_.replay(key, value, offset, producer);
@@ -86,10 +97,12 @@ class HostedGroups final : public Shard {
   share_group::ShareKind& shares_;
   ShareStateChanges share_changes_;
   RebalanceHistory rebalances_;
+  MemberUsers users_;
   std::vector<Uuid> deleted_topics_;
   CallId last_call_ = 0;
   absl::btree_map<CallId, Callback> joins_;  // ordered, so that a simulator seed replays
   absl::btree_map<CallId, Callback> syncs_;
+  absl::btree_map<CallId, Joiner> joiners_;  // of joins_
 };
 
 }  // namespace moldau
