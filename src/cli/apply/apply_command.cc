@@ -7,12 +7,15 @@
 #include <filesystem>
 
 #include "cli/apply/spec_file.h"
+#include "cli/apply/spec_paths.h"
 #include "cli/apply/spec_reader.h"
 #include "cli/apply/spec_risks.h"
 #include "cli/apply/spec_schemas.h"
+#include "cli/apply/spec_surplus.h"
 #include "cli/apply/spec_writer.h"
 #include "cli/apply/yaml_tree.h"
 #include "cli/command_line.h"
+#include "cli/security/option_checks.h"
 #include "cli/security/password_input.h"
 #include "operations/access/unmatched.h"
 
@@ -20,8 +23,10 @@ namespace moldau::cli {
 namespace {
 
 struct ApplyOptions {
-  std::string file;
-  bool dry_run = false, update_passwords = false;
+  std::vector<std::string> paths, scope;
+  bool dry_run = false, check = false, prune = false, yes = false, update_passwords = false;
+
+  bool writes() const { return !dry_run && !check; }
 };
 
 class FileApplier {
@@ -30,27 +35,40 @@ class FileApplier {
       : session_(session), cluster_(session.cluster), options_(options) {}
 
   Status run() {
-    TRY_ASSIGN(const std::string bytes,
-               session_.read_file(options_.file == "-" ? "/dev/stdin" : options_.file));
-    std::vector<Error> errors;
-    const ClusterSpec wanted = parse_spec(bytes, errors);
-    TRY(report(errors, ErrorCode::kInvalidRequest));
+    TRY_ASSIGN(const ClusterSpec wanted, read_files());
     warn(suspicious_names(wanted));
     TRY(cluster_.learn_brokers());
-    SpecSchemas schemas;
-    TRY(report(schemas.plan(session_, options_.file, wanted.schemas)));
-    TRY(report(apply_despite_races(wanted)));
-    schemas.add_rows(changes_.table);
-    if (!options_.dry_run) {
-      TRY(report(schemas.write()));
-      await(changes_.missing);
-      await_other_brokers(changes_.missing);
+    TRY(report(schemas_.plan(session_, wanted.schemas)));
+    TRY(report(despite_races([&] { return plan(wanted); })));
+    Table table = changes_.table;
+    schemas_.add_rows(table);
+    add_removals(surplus_, table);
+    const SpecChanges planned = changes_;
+    if (options_.writes()) {
+      TRY(confirm_removals(table));
+      TRY(write(wanted));
+      await(planned.missing);
+      await_other_brokers(planned.missing);
     }
-    show(changes_);
-    return {};
+    return conclude(table, planned);
   }
 
  private:
+  Result<ClusterSpec> read_files() {
+    TRY_ASSIGN(files_, list_spec_files(options_.paths));
+    ClusterSpec wanted;
+    std::vector<Error> errors;
+    for (const std::string& file : files_) {
+      TRY_ASSIGN(const std::string bytes, session_.read_file(file == "-" ? "/dev/stdin" : file));
+      add_spec_file(bytes, file, wanted, errors);
+    }
+    TRY(report(errors, ErrorCode::kInvalidRequest));
+    if (options_.prune && scope_text(wanted, {}).empty())
+      return invalid_request(
+          "--prune removes only from the sections users, acls and quotas, and the files have none of them");
+    return wanted;
+  }
+
   // Another client, such as a second `moldau apply`, has changed a topic since this one has read it.
   static bool is_lost_race(const Error& error) {
     using enum ErrorCode;
@@ -60,43 +78,108 @@ class FileApplier {
            error.code == kLeaderNotAvailable;
   }
 
-  std::vector<Error> apply_despite_races(const ClusterSpec& wanted) {
-    Retry for_topics(cluster_), for_users(cluster_, cluster_.short_timeout());
-    while (true) {
-      SpecChanges changes;
-      std::vector<Error> errors = attempt(wanted, changes);
-      const bool may_pass =
-          !errors.empty() && (changes.has_partial_user || std::ranges::all_of(errors, is_lost_race));
-      Retry& retry = changes.has_partial_user ? for_users : for_topics;
-      if (!may_pass || !retry.again(ErrorCode::kUnknownTopicOrPartition, "the changes of another client"))
+  std::vector<Error> despite_races(const std::function<std::vector<Error>()>& attempt) {
+    for (Retry retry(cluster_);;) {
+      std::vector<Error> errors = attempt();
+      if (errors.empty() || !std::ranges::all_of(errors, is_lost_race) ||
+          !retry.again(ErrorCode::kUnknownTopicOrPartition, "the changes of another client"))
         return errors;
     }
   }
 
-  // Reads the cluster, has it validate the differences, and then removes them.
-  std::vector<Error> attempt(const ClusterSpec& wanted, SpecChanges& changes) {
-    const auto present = read_counterpart(cluster_, wanted);
+  Result<ClusterSpec> read_cluster(const ClusterSpec& wanted) {
+    TRY_ASSIGN(ClusterSpec present, read_counterpart(cluster_, wanted, options_.prune));
+    Passwords of_present;
+    for (const auto& [name, password] : passwords_)
+      if (wanted.users.contains(name) && present.users.contains(name)) of_present[name] = password;
+    TRY_ASSIGN(const auto equal, compare_passwords(cluster_, of_present));
+    for (const auto& [name, is_equal] : equal)
+      if (!is_equal || !options_.update_passwords) present.users[name].has_wanted_password = is_equal;
+    return present;
+  }
+
+  // Reads the cluster, and has it validate the differences.
+  std::vector<Error> plan(const ClusterSpec& wanted) {
+    std::vector<Error> errors = read_passwords(wanted);
+    const auto present = read_cluster(wanted);
     if (!present) return {present.error()};
-    changes = compare_specs(wanted, *present, options_.update_passwords);
-    if (!has_written_) changes_ = changes;
-    std::vector<Error> errors = changes.errors;
-    read_passwords(changes.missing, errors);
-    std::ranges::move(validate_spec(cluster_, changes.missing), std::back_inserter(errors));
-    std::ranges::move(check_new_partitions(changes.missing, *present, std::ssize(cluster_.brokers())),
-                      std::back_inserter(errors));
-    if (errors.empty())
-      errors = validate_spec(cluster_, brokers_with_new_defaults(changes.missing, *present));
-    if (!errors.empty()) return errors;
-    warn(weakened_durability(changes.missing, *present, std::ssize(cluster_.brokers())));
-    if (options_.dry_run) return {};
-    has_written_ = true;
-    return write_spec(cluster_, changes.missing, passwords_);
+    changes_ = compare_specs(wanted, *present, !options_.check);
+    const ClusterSpec& missing = changes_.missing;
+    const int64_t brokers = std::ssize(cluster_.brokers());
+    std::ranges::copy(changes_.errors, std::back_inserter(errors));
+    if (const Status pruned = has_written_ ? Status() : plan_pruning(wanted, *present); !pruned)
+      errors.push_back(pruned.error());
+    if (options_.check) return errors;  // it needs no permission to change anything
+    std::ranges::move(check_vital_passwords(*present), std::back_inserter(errors));
+    std::ranges::move(validate_spec(cluster_, missing), std::back_inserter(errors));
+    std::ranges::move(check_new_partitions(missing, *present, brokers), std::back_inserter(errors));
+    if (errors.empty()) errors = validate_spec(cluster_, brokers_with_new_defaults(missing, *present));
+    if (errors.empty()) warn(weakened_durability(missing, *present, brokers));
+    return errors;
+  }
+
+  Status plan_pruning(const ClusterSpec& wanted, ClusterSpec present) {
+    if (!options_.prune) return {};
+    const auto logins = read_vital_logins(cluster_);
+    if (!logins)
+      return fail(logins.error().code,
+                  "--prune must know the users of the nodes and of this command: " + logins.error().message);
+    // The ACLs say which users may be nodes.
+    if (!wanted.sections.contains("acls") && wanted.sections.contains("users")) {
+      const auto acls = find_acls(cluster_, {AclFilter()});
+      if (!acls && acls.error().code != ErrorCode::kSecurityDisabled) return std::unexpected(acls.error());
+      for (const StandardAcl& acl : acls.value_or(AclSet())) present.acls[acl] = {};
+    }
+    Surplus found = find_surplus(wanted, present, options_.scope, *logins);
+    warn({}, "--prune covers " + scope_text(wanted, options_.scope));
+    for (const std::string& sentence : found.kept) warn({}, sentence);
+    surplus_ = std::move(found.spec);
+    return {};
+  }
+
+  // Only Moldau can compare passwords, and only it closes the connections of a former one.
+  std::vector<Error> check_vital_passwords(const ClusterSpec& present) {
+    std::vector<Error> errors;
+    std::optional<VitalLogins> logins;
+    for (const auto& [name, user] : changes_.missing.users) {
+      if (!present.users.contains(name) || present.users.at(name).has_wanted_password != false) continue;
+      if (!logins) logins = read_vital_logins(cluster_).value_or(VitalLogins());
+      const bool is_node = logins->nodes.contains("User:" + name);
+      if (is_node || logins->caller == "User:" + name)
+        errors.push_back(
+            error_at_line(user.line, fmt::format("user {} has another password, and {} with it. Correct the "
+                                                 "file, or first change the password as "
+                                                 "docs/deploy/users.md describes",
+                                                 name, is_node ? "the nodes log in" : "this command logs in"))
+                .error());
+    }
+    return errors;
+  }
+
+  Status confirm_removals(const Table& table) {
+    if (options_.yes || (surplus_.users.empty() && surplus_.acls.empty() && surplus_.quotas.empty()))
+      return {};
+    print(session_.out, session_.format, table);
+    is_shown_ = true;
+    if (!session_.interactive) return invalid_request("nothing was changed. Add --yes to make these changes");
+    return session_.confirm("Make these changes?") ? Status() : invalid_config("nothing was changed");
+  }
+
+  Status write(const ClusterSpec& wanted) {
+    TRY(report(despite_races([&] {
+      // After a lost race, the differences are others.
+      std::vector<Error> errors = has_written_ ? plan(wanted) : std::vector<Error>();
+      has_written_ = true;
+      return errors.empty() ? write_spec(cluster_, changes_.missing, passwords_) : errors;
+    })));
+    TRY(report(schemas_.write()));
+    const Status removed = remove_surplus(cluster_, surplus_);
+    return removed ? Status() : report({removed.error()});
   }
 
   Status report(const std::vector<Error>& errors, ErrorCode code = ErrorCode::kInvalidConfig) {
     constexpr size_t kMaxShown = 50;
-    for (size_t i = 0; i < std::min(errors.size(), kMaxShown); ++i)
-      session_.warn(options_.file + ": " + errors[i].message);
+    for (size_t i = 0; i < std::min(errors.size(), kMaxShown); ++i) session_.warn(errors[i].message);
     if (errors.size() > kMaxShown)
       session_.warn(fmt::format("and {} more errors", errors.size() - kMaxShown));
     if (errors.empty()) return {};
@@ -106,9 +189,8 @@ class FileApplier {
   }
 
   // Once, although an attempt may be repeated.
-  void warn(size_t line, const std::string& text) {
-    if (warned_.emplace(line, text).second)
-      session_.warn(fmt::format("{}: line {}: {}", options_.file, line, text));
+  void warn(const SourceLine& line, const std::string& text) {
+    if (warned_.emplace(line, text).second) session_.warn(error_at_line(line, text).error().message);
   }
   void warn(const SpecWarnings& warnings) {
     for (const auto& [line, text] : warnings) warn(line, text);
@@ -117,7 +199,7 @@ class FileApplier {
   Result<std::string> password_of(const ClusterSpec::User& user) {
     if (!user.password_file.empty())
       return read_new_password(session_,
-                               std::filesystem::path(options_.file).parent_path() / user.password_file);
+                               std::filesystem::path(user.line.file).parent_path() / user.password_file);
     const char* value = std::getenv(user.password_variable.c_str());
     // Not its name: that may be the password itself, by mistake.
     if (!value || *value == 0)
@@ -125,26 +207,30 @@ class FileApplier {
     return value;
   }
 
-  void read_passwords(const ClusterSpec& missing, std::vector<Error>& errors) {
-    for (const auto& [name, user] : missing.users) {
-      if (passwords_.contains(name))
+  // A check may run where the secrets are not.
+  std::vector<Error> read_passwords(const ClusterSpec& wanted) {
+    std::vector<Error> errors;
+    for (const auto& [name, user] : wanted.users) {
+      if (!user.names_password() || passwords_.contains(name))
         continue;  // its file may be a pipe, which an earlier attempt has emptied
       auto password = password_of(user);
       if (!password) {
-        errors.push_back(
-            error_at_line(user.line, fmt::format("user {}: {}", name, password.error().message)).error());
+        if (!options_.check)
+          errors.push_back(
+              error_at_line(user.line, fmt::format("user {}: {}", name, password.error().message)).error());
         continue;
       }
       for (const std::string& warning : password_warnings(*password))
         warn(user.line, fmt::format("user {}: {}", name, warning));
       passwords_[name] = *std::move(password);
     }
+    return errors;
   }
 
   // Lets the next command find the changes. They are committed, so it gives up silently.
   void await(const ClusterSpec& written) {
     for (Retry retry(cluster_, cluster_.short_timeout());;) {
-      const auto present = read_counterpart(cluster_, written);
+      const auto present = read_cluster(written);
       if (!present) return;
       const SpecChanges left = compare_specs(written, *present, false);
       if ((left.table.rows.empty() && left.errors.empty()) ||
@@ -172,30 +258,33 @@ class FileApplier {
     }
   }
 
-  void show(const SpecChanges& changes) {
-    if (changes.table.rows.empty() && session_.format != Format::kJson)
+  Status conclude(const Table& table, const SpecChanges& planned) {
+    if (table.rows.empty() && session_.format != Format::kJson)
       session_.out << "nothing has to change\n";
-    else
-      print(session_.out, session_.format, changes.table);
-    for (const auto& [name, topic] : changes.missing.resources)
+    else if (!is_shown_)
+      print(session_.out, session_.format, table);
+    for (const auto& [name, topic] : planned.missing.resources)
       if (topic.replication_factor > std::ssize(cluster_.brokers()))
         warn(topic.line, resource_text(name) +
                              " gets placeholder replicas, which hold no data until more brokers are active");
-    if (changes.kept_passwords > 0)
-      session_.warn(
-          fmt::format("{} existing password(s) cannot be compared and stay; --update-passwords sets them",
-                      changes.kept_passwords));
-    if (options_.dry_run)
-      session_.note_dry_run();
-    else if (!changes.table.rows.empty())
-      session_.conclude(fmt::format("Made {}.", count_phrase(std::ssize(changes.table.rows), "change")));
+    if (planned.uncompared_passwords > 0)
+      session_.warn(count_phrase(planned.uncompared_passwords, "password") + " could not be compared");
+    const std::string changes = count_phrase(std::ssize(table.rows), "change");
+    if (options_.check && !table.rows.empty())
+      return invalid_config("the cluster differs from the files: it needs " + changes);
+    if (options_.dry_run) session_.note_dry_run();
+    if (options_.writes() && !table.rows.empty()) session_.conclude(fmt::format("Made {}.", changes));
+    return {};
   }
 
   Session& session_;
   Cluster& cluster_;
   const ApplyOptions& options_;
-  SpecChanges changes_;  // as they were before the first write
-  bool has_written_ = false;
+  std::vector<std::string> files_;  // the lines of the specs point into them
+  SpecSchemas schemas_;
+  SpecChanges changes_;
+  ClusterSpec surplus_;  // as it was confirmed
+  bool has_written_ = false, is_shown_ = false;
   Passwords passwords_;
   SpecWarnings warned_;
 };
@@ -203,10 +292,23 @@ class FileApplier {
 void add_apply_options(CommandLine& line) {
   auto options = std::make_shared<ApplyOptions>();
   CLI::App& app = line.only([options](Session& session) { return FileApplier(session, *options).run(); });
-  app.add_option("FILE", options->file, "a YAML file, as `moldau export` prints it; - is standard input")
+  app.add_option(
+         "FILE", options->paths,
+         "YAML files as `moldau export` prints them, or directories of such files; - is standard input")
       ->required();
-  app.add_flag("--dry-run", options->dry_run, "check the file, show the differences and change nothing");
-  app.add_flag("--update-passwords", options->update_passwords, "also set the passwords that exist already");
+  app.add_flag("--dry-run", options->dry_run, "check the files, show the differences and change nothing");
+  app.add_flag("--check", options->check,
+               "show the differences and change nothing; exit code 1 if there are any");
+  CLI::Option* prune = app.add_flag("--prune", options->prune,
+                                    "also remove the users, ACLs and quotas that the files' sections lack");
+  app.add_option("--scope", options->scope,
+                 "prune only for this user, or for a prefix as in 'shop-*'; may be repeated")
+      ->check(refuse_empty_value)
+      ->allow_extra_args(false)
+      ->needs(prune);
+  app.add_flag("-y,--yes", options->yes, "do not ask before removing anything");
+  app.add_flag("--update-passwords", options->update_passwords,
+               "set the passwords also where they are the same, which makes their clients connect again");
 }
 
 Status export_spec(Session& session) {
@@ -221,7 +323,7 @@ Status export_spec(Session& session) {
 }  // namespace
 
 ClientCommand apply_command() {
-  return {"apply", "create or update topics, configurations, users, ACLs, quotas and schemas from a file",
+  return {"apply", "create or update topics, configurations, users, ACLs, quotas and schemas from files",
           add_apply_options};
 }
 

@@ -6,6 +6,7 @@
 
 #include "cli/apply/yaml_tree.h"
 #include "cli/quota/quota_command.h"
+#include "config/secrets.h"
 #include "operations/admin/config_keys.h"
 
 namespace moldau::cli {
@@ -19,8 +20,8 @@ const Map::mapped_type* entry_in(const Map& map, const typename Map::key_type& k
 
 class SpecComparison {
  public:
-  SpecComparison(const ClusterSpec& present, bool replaces_passwords, SpecChanges& out)
-      : present_(present), replaces_passwords_(replaces_passwords), out_(out) {}
+  SpecComparison(const ClusterSpec& present, bool sets_unknown_passwords, SpecChanges& out)
+      : present_(present), sets_unknown_passwords_(sets_unknown_passwords), out_(out) {}
 
   void add(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& wanted) {
     const std::string subject = resource_text(name);
@@ -35,7 +36,8 @@ class SpecComparison {
           (was->value ? is_same_value(name.first, key, *was->value, *setting.value) : keeps_password()))
         continue;
       const auto shown = [hidden = may_be_secret(name.first, key)](const ClusterSpec::Setting& each) {
-        return hidden || !each.value ? Cell("[hidden]") : Cell(*each.value);
+        return hidden || !each.value || config::has_url_login(*each.value) ? Cell("[hidden]")
+                                                                           : Cell(*each.value);
       };
       row("set", subject, key, was ? shown(*was) : Cell(), shown(setting));
       missing.config[key] = setting;
@@ -53,15 +55,12 @@ class SpecComparison {
     for (auto& [mechanism, iterations] : user.credentials)
       if (iterations == 0)
         iterations = old.contains(mechanism) ? old.at(mechanism) : sasl::kMinScramIterations;
-    const bool has_password = !user.password_file.empty() || !user.password_variable.empty();
-    if (std::ranges::includes(old, user.credentials) && (!has_password || keeps_password())) return;
-    if (!has_password)
+    if (std::ranges::includes(old, user.credentials) &&
+        (!user.names_password() ||
+         (found->has_wanted_password ? *found->has_wanted_password : keeps_password())))
+      return;
+    if (!user.names_password())
       return refuse(user.line, fmt::format("user {} needs password-file or password-env", name));
-    out_.has_partial_user |= found && !replaces_passwords_ && std::ranges::includes(user.credentials, old);
-    if (found && !replaces_passwords_)
-      return refuse(
-          user.line,
-          fmt::format("changing the credentials of user {} sets its password; add --update-passwords", name));
     user.credentials.insert(old.begin(), old.end());  // or the former password would stay valid
     for (const auto& entry : user.credentials)
       row(old.contains(entry.first) ? "set" : "create", "user " + name, sasl::name_of(entry.first), {},
@@ -81,7 +80,7 @@ class SpecComparison {
     }
   }
 
-  void add(const StandardAcl& acl, size_t line) {
+  void add(const StandardAcl& acl, const SourceLine& line) {
     if (present_.acls.contains(acl)) return;
     row("create", "ACL", {}, {}, acl_text(acl));
     out_.missing.acls[acl] = line;
@@ -91,7 +90,7 @@ class SpecComparison {
   // records that the old and the new state both keep.
   void check_policies_against_limits() {
     struct Lines {
-      size_t policy = 0, limit = 0;
+      SourceLine policy, limit;
     };
     std::map<std::string, Lines>
         levels;  // all topics share one, because they inherit nothing from each other
@@ -104,20 +103,19 @@ class SpecComparison {
       }
     }
     for (const auto& [level, a] : levels) {
-      if (a.policy == 0) continue;
+      if (a.policy.number == 0) continue;
       for (const auto& [other, b] : levels)
-        if (level != other && b.limit > 0)
+        if (level != other && b.limit.number > 0)
           return refuse(
               a.policy,
-              fmt::format(
-                  "this policy and the limit in line {} cannot change at the same moment, and records "
-                  "might be deleted in between. First apply only the one that keeps more",
-                  b.limit));
+              fmt::format("this policy and the limit in {} cannot change at the same moment, and records "
+                          "might be deleted in between. First apply only the one that keeps more",
+                          b.limit.text(a.policy)));
     }
   }
 
  private:
-  void check_new_name(const std::string& name, size_t line) {
+  void check_new_name(const std::string& name, const SourceLine& line) {
     if (is_made_by_brokers(name))
       refuse(line, name + " does not exist yet. The brokers must create it, with the settings that it needs");
     std::string in_metrics = name;
@@ -151,19 +149,19 @@ class SpecComparison {
   }
 
   bool keeps_password() {
-    out_.kept_passwords += !replaces_passwords_;
-    return !replaces_passwords_;
+    out_.uncompared_passwords += !sets_unknown_passwords_;
+    return !sets_unknown_passwords_;
   }
   void row(const char* action, const std::string& subject, const Cell& key, const Cell& before,
            const Cell& after) {
     out_.table.rows.push_back({action, subject, key, before, after});
   }
-  void refuse(size_t line, const std::string& why) {
+  void refuse(const SourceLine& line, const std::string& why) {
     out_.errors.push_back(error_at_line(line, why).error());
   }
 
   const ClusterSpec& present_;
-  bool replaces_passwords_;
+  bool sets_unknown_passwords_;
   SpecChanges& out_;
   std::map<std::string, std::string> new_names_;
 };
@@ -179,9 +177,10 @@ std::string resource_text(const ClusterSpec::ResourceName& name) {
   }
 }
 
-SpecChanges compare_specs(const ClusterSpec& wanted, const ClusterSpec& present, bool replaces_passwords) {
+SpecChanges compare_specs(const ClusterSpec& wanted, const ClusterSpec& present,
+                          bool sets_unknown_passwords) {
   SpecChanges changes;
-  SpecComparison comparison(present, replaces_passwords, changes);
+  SpecComparison comparison(present, sets_unknown_passwords, changes);
   for (const auto& [name, resource] : wanted.resources) comparison.add(name, resource);
   for (const auto& [entity, quota] : wanted.quotas) comparison.add(entity, quota);
   for (const auto& [name, user] : wanted.users) comparison.add(name, user);

@@ -1,6 +1,7 @@
 // ClusterSpec: topics, configurations, users, ACLs and quotas, as a file declares them or a cluster has them
 // (docs/operate/apply.md). No I/O.
 #pragma once
+#include "cli/apply/yaml_tree.h"
 #include "cli/client_names.h"
 #include "cli/registry/schema_file.h"
 #include "cli/report.h"
@@ -12,15 +13,15 @@
 
 namespace moldau::cli {
 
-// Each `line` is that of the file; 0 for what a cluster has.
+// What a cluster has is in no line.
 struct ClusterSpec {
   struct Setting {
     std::optional<std::string> value;  // none: the cluster hides it
-    size_t line = 0;
+    SourceLine line{};
   };
   using ResourceName = std::pair<ConfigKind, std::string>;  // an empty name: all brokers
   struct Resource {
-    size_t line = 0;
+    SourceLine line{};
     int32_t partitions = -1, replication_factor = -1;  // of a topic; -1: not given
     std::map<std::string, Setting> config{};
     bool is_new = false;  // a topic that has to be created
@@ -28,16 +29,19 @@ struct ClusterSpec {
     std::map<std::string, std::string, std::less<>> inherited{};
   };
   struct User {
-    size_t line = 0;
+    SourceLine line{};
     Credentials credentials{};  // 0 iterations: not given
     std::string password_file{}, password_variable{};
+    std::optional<bool> has_wanted_password{};  // of a cluster's user; none: unknown
+
+    bool names_password() const { return !password_file.empty() || !password_variable.empty(); }
   };
   struct Quota {
-    size_t line = 0;
+    SourceLine line{};
     StoredQuotas::mapped_type values{};
   };
   struct Subject {
-    size_t line = 0;
+    SourceLine line{};
     std::string name{};
     SchemaFile file{};    // its paths are relative to the spec's file
     std::string level{};  // empty: not given
@@ -45,9 +49,10 @@ struct ClusterSpec {
 
   std::map<ResourceName, Resource> resources;
   std::map<std::string, User> users;
-  std::map<StandardAcl, size_t> acls;  // with their lines
+  std::map<StandardAcl, SourceLine> acls;  // with their lines
   std::map<QuotaEntity, Quota> quotas;
-  std::vector<Subject> schemas;  // only a file has them (spec_schemas.h)
+  std::vector<Subject> schemas;                 // only a file has them (spec_schemas.h)
+  std::set<std::string, std::less<>> sections;  // that the files have, also empty ones
 };
 
 inline const ClusterSpec::ResourceName kAllBrokers{ConfigKind::kBroker, ""};
@@ -75,13 +80,11 @@ std::string resource_text(const ClusterSpec::ResourceName& name);  // "topic ord
 struct SpecChanges {
   ClusterSpec missing;  // the part of the file that the cluster lacks
   Table table{"changes", {"action", "resource", "key", "old", "new"}, {}};
-  std::vector<Error> errors;  // differences that `apply` cannot remove
-  bool has_partial_user =
-      false;  // one of them is a user with only some of its credentials, as while it is created
-  int64_t kept_passwords = 0;
+  std::vector<Error> errors;         // differences that `apply` cannot remove
+  int64_t uncompared_passwords = 0;  // that count as equal
 };
 
-// No client can read a password back, so one that exists counts as equal unless `replaces_passwords` is set.
-SpecChanges compare_specs(const ClusterSpec& wanted, const ClusterSpec& present, bool replaces_passwords);
+// No client can read a password back. One that cannot be compared counts as different if `sets_unknown_passwords`.
+SpecChanges compare_specs(const ClusterSpec& wanted, const ClusterSpec& present, bool sets_unknown_passwords);
 
 }  // namespace moldau::cli

@@ -74,6 +74,13 @@ const YamlNode* member(const YamlNode& map, std::string_view key) {
   return at == map.children.end() ? nullptr : &*at;
 }
 
+// Within one file, the parser finds a repeated key.
+Status check_is_first(const YamlNode& node, std::string_view what, const auto& declared, const auto& key) {
+  const auto first = declared.find(key);
+  if (first == declared.end()) return {};
+  return error_at_line(node.line, fmt::format("{} has {} already", first->second.line.text(node.line), what));
+}
+
 // These leave `out` as it is if there is no node.
 
 Status read(const YamlNode* node, std::string& out) {
@@ -135,6 +142,8 @@ Status read_resource(ConfigKind kind, const YamlNode& node, ClusterSpec& spec) {
   }
   TRY(check_map(node, kind == ConfigKind::kTopic ? config::Words{"partitions", "replication-factor", "config"}
                                                  : config::Words{"config"}));
+  TRY(check_is_first(node, resource_text({kind, name}), spec.resources,
+                     ClusterSpec::ResourceName{kind, name}));
   ClusterSpec::Resource& resource = spec.resources[{kind, name}] = {node.line};
   TRY(read(member(node, "partitions"), resource.partitions, 1, INT32_MAX));
   TRY(read(member(node, "replication-factor"), resource.replication_factor, 1, INT16_MAX));
@@ -149,6 +158,7 @@ Status read_resource(ConfigKind kind, const YamlNode& node, ClusterSpec& spec) {
 
 Status read_user(const YamlNode& node, ClusterSpec& spec) {
   TRY(check_map(node, {"password-file", "password-env", "mechanism", "iterations"}));
+  TRY(check_is_first(node, "user " + node.key, spec.users, node.key));
   ClusterSpec::User& user = spec.users[node.key] = {node.line};
   TRY(read(member(node, "password-file"), user.password_file));
   TRY(read(member(node, "password-env"), user.password_variable));
@@ -223,10 +233,8 @@ Status read_quota(const YamlNode& node, ClusterSpec& spec) {
   }
   if (entity.empty() || entity.size() == node.children.size())
     return wrong(node, "have user, client-id or ip, and a quota");
-  const auto [at, is_new] = spec.quotas.try_emplace(entity, ClusterSpec::Quota{node.line});
-  if (!is_new)
-    return error_at_line(
-        node.line, fmt::format("line {} has the quotas of {} already", at->second.line, entity_text(entity)));
+  TRY(check_is_first(node, "the quotas of " + entity_text(entity), spec.quotas, entity));
+  const auto at = spec.quotas.emplace(entity, ClusterSpec::Quota{node.line}).first;
   for (const YamlNode& entry : node.children) {
     if (entity.contains(entry.key)) continue;
     const auto value = parse_quota(entity, entry.key, entry.text);
@@ -238,6 +246,10 @@ Status read_quota(const YamlNode& node, ClusterSpec& spec) {
 
 Status read_schema(const YamlNode& node, ClusterSpec& spec) {
   TRY(check_map(node, {"file", "type", "reference", "proto-path", "compatibility"}));
+  if (const auto first = std::ranges::find(spec.schemas, node.key, &ClusterSpec::Subject::name);
+      first != spec.schemas.end())
+    return error_at_line(node.line,
+                         fmt::format("{} has subject {} already", first->line.text(node.line), node.key));
   ClusterSpec::Subject subject{node.line, node.key};
   TRY(read(member(node, "file"), subject.file.path));
   if (subject.file.path.empty()) return wrong(node, "have `file`");
@@ -264,9 +276,10 @@ Status read_entry(std::string_view section, const YamlNode& entry, ClusterSpec& 
   return section == "acls" ? read_acls(entry, spec) : read_quota(entry, spec);
 }
 
-Status read_file(std::string_view bytes, ClusterSpec& spec, std::vector<Error>& errors) {
-  TRY_ASSIGN(const YamlNode root, parse_yaml(bytes));
-  if (root.kind == Kind::kNull) return invalid_request("the file is empty");
+Status read_file(std::string_view bytes, std::string_view file, ClusterSpec& spec,
+                 std::vector<Error>& errors) {
+  TRY_ASSIGN(const YamlNode root, parse_yaml(bytes, file));
+  if (root.kind == Kind::kNull) return error_at_line({0, file}, "the file is empty");
   TRY(check_map(root,
                 {"topics", "brokers", "groups", "client-metrics", "users", "acls", "quotas", "schemas"}));
   for (const YamlNode& section : root.children) {
@@ -274,6 +287,7 @@ Status read_file(std::string_view bytes, ClusterSpec& spec, std::vector<Error>& 
       TRY(check_map(section));
     else if (section.kind != Kind::kList && section.kind != Kind::kNull)
       return wrong(section, "be a list, with a dash before each entry");
+    spec.sections.insert(section.key);
     for (const YamlNode& entry : section.children)
       if (const Status done = read_entry(section.key, entry, spec); !done) errors.push_back(done.error());
   }
@@ -407,9 +421,15 @@ json::Value json_of(const YamlNode& node) {
 }  // namespace
 }  // namespace spec_file
 
+void add_spec_file(std::string_view bytes, std::string_view file, ClusterSpec& spec,
+                   std::vector<Error>& errors) {
+  if (const Status done = spec_file::read_file(bytes, file, spec, errors); !done)
+    errors.push_back(done.error());
+}
+
 ClusterSpec parse_spec(std::string_view bytes, std::vector<Error>& errors) {
   ClusterSpec spec;
-  if (const Status done = spec_file::read_file(bytes, spec, errors); !done) errors.push_back(done.error());
+  add_spec_file(bytes, {}, spec, errors);
   return spec;
 }
 

@@ -32,8 +32,8 @@ class SpecReader {
           topic.error == ErrorCode::kInvalidTopicException)
         continue;
       if (topic.error != ErrorCode::kNone) return failure(name, no_topic(topic));
-      spec.resources[name] = {0, static_cast<int32_t>(topic.partitions.size()),
-                              static_cast<int32_t>(factors.at(topic.name))};
+      spec.resources[name] = {
+          {}, static_cast<int32_t>(topic.partitions.size()), static_cast<int32_t>(factors.at(topic.name))};
     }
     return {};
   }
@@ -93,7 +93,7 @@ class SpecReader {
 
   Status add_acls() {
     TRY_ASSIGN(const AclSet acls, find_acls(cluster_, {AclFilter()}));
-    for (const StandardAcl& acl : acls) spec.acls[acl] = 0;
+    for (const StandardAcl& acl : acls) spec.acls[acl] = {};
     return {};
   }
 
@@ -140,7 +140,7 @@ class SpecReader {
 
 }  // namespace
 
-Result<ClusterSpec> read_counterpart(Cluster& cluster, const ClusterSpec& wanted) {
+Result<ClusterSpec> read_counterpart(Cluster& cluster, const ClusterSpec& wanted, bool prunes) {
   SpecReader reader(cluster, wanted);
   std::vector<std::string> names;
   for (const auto& [name, resource] : wanted.resources) {
@@ -155,9 +155,12 @@ Result<ClusterSpec> read_counterpart(Cluster& cluster, const ClusterSpec& wanted
   }
   TRY(reader.add_configs());
   TRY(reader.add_broker_files());
-  if (!wanted.users.empty()) TRY(needing("Describe", reader.add_users()));
-  if (!wanted.acls.empty()) TRY(needing("Describe", reader.add_acls()));
-  if (!wanted.quotas.empty()) TRY(needing("DescribeConfigs", reader.add_quotas()));
+  if (!wanted.users.empty() || (prunes && wanted.sections.contains("users")))
+    TRY(needing("Describe", reader.add_users()));
+  if (!wanted.acls.empty() || (prunes && wanted.sections.contains("acls")))
+    TRY(needing("Describe", reader.add_acls()));
+  if (!wanted.quotas.empty() || (prunes && wanted.sections.contains("quotas")))
+    TRY(needing("DescribeConfigs", reader.add_quotas()));
   return std::move(reader.spec);
 }
 

@@ -63,7 +63,7 @@ class DeclaredNames {
   std::map<std::string, std::set<std::string>> by_plain_form_;
 };
 
-void add_at_line(SpecWarnings& all, size_t line, const MatchWarnings& warnings) {
+void add_at_line(SpecWarnings& all, const SourceLine& line, const MatchWarnings& warnings) {
   for (const std::string& warning : warnings) all.emplace(line, warning);
 }
 
@@ -146,11 +146,11 @@ Status check_placement(const ClusterSpec::ResourceName& name, const ClusterSpec&
     factor = integer_or(value_in_force(resource_or_empty(present, kAllBrokers), kDefaultFactorKey), 1);
   if (factor <= active_brokers) return {};
   const auto refuse = [&](std::string_view key, const ClusterSpec::Setting& setting, int64_t needed) {
-    return error_at_line(changes.line, fmt::format("{} has replication factor {}. With {}={} from line {}, "
+    return error_at_line(changes.line, fmt::format("{} has replication factor {}. With {}={} from {}, "
                                                    "its new partitions need {} active brokers, "
                                                    "and the cluster has {}",
                                                    resource_text(name), factor, key, *setting.value,
-                                                   setting.line, needed, active_brokers));
+                                                   setting.line.text(changes.line), needed, active_brokers));
   };
   for (const std::string_view key : {kMinInsyncKey, kQuorumAcksKey})
     if (const auto* setting = new_setting(changes, topic, new_defaults, key);

@@ -6,7 +6,7 @@
 
 namespace moldau::cli {
 
-using SpecWarnings = std::set<std::pair<size_t, std::string>>;  // each with its line
+using SpecWarnings = std::set<std::pair<SourceLine, std::string>>;  // each with its line
 
 // Unknown keys, and rules and users that probably match no client.
 SpecWarnings suspicious_names(const ClusterSpec& wanted);

@@ -19,15 +19,14 @@ Error subject_error(const ClusterSpec::Subject& subject, const Error& error) {
 
 }  // namespace
 
-std::vector<Error> SpecSchemas::plan(Session& session, const std::string& spec_path,
-                                     const std::vector<ClusterSpec::Subject>& wanted) {
+std::vector<Error> SpecSchemas::plan(Session& session, const std::vector<ClusterSpec::Subject>& wanted) {
   if (wanted.empty()) return {};
   auto opened = open_registry(session, "");
   if (!opened) return {opened.error()};
   admin_ = *std::move(opened);
-  const std::filesystem::path folder = std::filesystem::path(spec_path).parent_path();
   std::vector<Error> errors;
   for (ClusterSpec::Subject subject : wanted) {
+    const std::filesystem::path folder = std::filesystem::path(subject.line.file).parent_path();
     subject.file.path = folder / subject.file.path;
     for (std::string& directory : subject.file.import_dirs) directory = folder / directory;
     const Status planned = plan_subject(session, subject);

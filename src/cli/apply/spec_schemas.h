@@ -8,8 +8,7 @@ namespace moldau::cli {
 class SpecSchemas {
  public:
   // Reads the schemas' files and compares them with the registry. Changes nothing. Returns the errors, with their lines.
-  std::vector<Error> plan(Session& session, const std::string& spec_path,
-                          const std::vector<ClusterSpec::Subject>& wanted);
+  std::vector<Error> plan(Session& session, const std::vector<ClusterSpec::Subject>& wanted);
   void add_rows(Table& changes) const;
   // Stops at the first error.
   std::vector<Error> write();

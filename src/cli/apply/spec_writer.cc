@@ -59,7 +59,7 @@ class SpecWriter {
   }
 
   // `operation` is the one that the request needs. The error keeps its code, by which the caller knows a lost race.
-  void note(size_t line, const Status& status, std::string_view operation) {
+  void note(const SourceLine& line, const Status& status, std::string_view operation) {
     if (status) return;
     const Error error = with_needed_acl(status.error(), operation);
     errors_.push_back({error.code, error_at_line(line, error.message).error().message});
@@ -69,7 +69,7 @@ class SpecWriter {
   void note(ConfigKind kind, std::string_view name, const auto& result, std::string_view operation) {
     const auto at = spec_.resources.find({kind, std::string(name)});
     if (result.error_code == 0 || at == spec_.resources.end()) return;
-    std::pair<size_t, size_t> best{0, at->second.line};
+    std::pair<size_t, SourceLine> best{0, at->second.line};
     for (const auto& [key, setting] : at->second.config)
       if (result.error_message.value_or("").contains(key)) best = std::max(best, {key.size(), setting.line});
     note(best.second,
@@ -176,7 +176,8 @@ class SpecWriter {
     const auto level = std::ranges::find(features, kMetadataVersionFeature,
                                          &protocol::ApiVersionsResponse::FinalizedFeatureKey::name);
     if (level == features.end()) return {};
-    const auto require = [&](std::string_view version, size_t line, std::string_view what) -> Status {
+    const auto require = [&](std::string_view version, const SourceLine& line,
+                             std::string_view what) -> Status {
       if (level->max_version_level >= find_metadata_version(version)->level) return {};
       return error_at_line(line, fmt::format("{} needs metadata.version {} or later", what, version));
     };

@@ -16,7 +16,7 @@ namespace {
 
 class YamlReader {
  public:
-  explicit YamlReader(const std::string& text) : text_(text) {
+  YamlReader(const std::string& text, std::string_view file) : text_(text), file_(file) {
     yaml_parser_initialize(&parser_);
     yaml_parser_set_input_string(&parser_, reinterpret_cast<const yaml_char_t*>(text.data()), text.size());
   }
@@ -49,7 +49,7 @@ class YamlReader {
   static std::string name_of(const yaml_char_t* name) {
     return name ? reinterpret_cast<const char*>(name) : "";
   }
-  size_t line() const { return event_.start_mark.line + 1; }
+  SourceLine line() const { return {event_.start_mark.line + 1, file_}; }
 
   Status next() {
     yaml_event_delete(&event_);
@@ -65,7 +65,7 @@ class YamlReader {
     if (message.contains("cannot start any token"))
       message += ". Indent with spaces, and put special characters in quotes";
     if (text_.contains("\u00a0")) message += ". The file has non-breaking spaces; replace them with spaces";
-    return error_at_line(at + 1, message);
+    return error_at_line({at + 1, file_}, message);
   }
 
   // Aliases can make a small file huge or deep.
@@ -141,7 +141,7 @@ class YamlReader {
     return {};
   }
 
-  std::string_view text_;
+  std::string_view text_, file_;
   yaml_parser_t parser_{};
   yaml_event_t event_{};
   std::map<std::string, YamlNode> anchors_;
@@ -189,13 +189,19 @@ int add_yaml_node(yaml_document_t& document, const YamlNode& node) {
 
 }  // namespace
 
-std::unexpected<Error> error_at_line(size_t line, std::string_view message) {
-  return invalid_request(fmt::format("line {}: {}", line, message));
+std::string SourceLine::text(const SourceLine& from) const {
+  return file == from.file ? fmt::format("line {}", number) : fmt::format("line {} of {}", number, file);
 }
 
-Result<YamlNode> parse_yaml(std::string_view bytes) {
-  TRY_ASSIGN(const std::string text, decode_text(bytes));
-  return YamlReader(text).read_stream();
+std::unexpected<Error> error_at_line(const SourceLine& line, std::string_view message) {
+  return invalid_request(fmt::format("{}{}{}{}", line.file, line.file.empty() ? "" : ": ",
+                                     line.number > 0 ? line.text(line) + ": " : "", message));
+}
+
+Result<YamlNode> parse_yaml(std::string_view bytes, std::string_view file) {
+  const auto text = decode_text(bytes);
+  if (!text) return error_at_line({0, file}, text.error().message);
+  return YamlReader(*text, file).read_stream();
 }
 
 Result<std::string> format_yaml(const YamlNode& root) {

@@ -8,6 +8,15 @@
 
 namespace moldau::cli {
 
+struct SourceLine {
+  size_t number = 0;           // 0: it is from no file
+  std::string_view file = {};  // the path; it outlives this
+
+  auto operator<=>(const SourceLine&) const = default;
+  std::string text(
+      const SourceLine& from) const;  // for a message about the line `from`: "line 3", or "line 3 of a.yaml"
+};
+
 struct YamlNode {
   enum class Kind : uint8_t { kNull, kText, kList, kMap };
 
@@ -20,13 +29,13 @@ struct YamlNode {
   std::string key{};  // in its parent, if that is a map
   std::string text{};
   std::vector<YamlNode> children{};
-  size_t line = 0;  // of its key, if it has one
+  SourceLine line{};  // of its key, if it has one
 };
 
-std::unexpected<Error> error_at_line(size_t line, std::string_view message);
+std::unexpected<Error> error_at_line(const SourceLine& line, std::string_view message);
 
 // One document, in any encoding that decode_text() knows. Resolves aliases and merge keys. Errors name the line.
-Result<YamlNode> parse_yaml(std::string_view bytes);
+Result<YamlNode> parse_yaml(std::string_view bytes, std::string_view file = {});
 Result<std::string> format_yaml(const YamlNode& root);
 
 }  // namespace moldau::cli
