@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/commands.h"
+#include "cli/init/init_action.h"
 #include "cli/operate/decommission.h"
 #include "cli/operate/demotion.h"
 #include "cli/operate/elect_action.h"
@@ -34,6 +35,7 @@ void add_cluster_actions_with_health(CommandLine& line) {
   add_check_options(line.add("health", "check controllers, brokers and partitions; exit code 1 if unhealthy",
                              [options](Session& s) { return check_health(s, *options); }),
                     *options, "the cluster is healthy");
+  add_init_action(line);
 }
 
 void add_topic_actions_with_trim(CommandLine& line) {

@@ -77,6 +77,9 @@ constexpr UsageExample kExamples[] = {
     {"cluster health", "Check the cluster, and list its problems", "moldau cluster health"},
     {"cluster health", "After a restart, wait up to 10 minutes until the cluster is healthy",
      "moldau cluster health --wait --max-wait 10m"},
+    {"cluster init", "Write the files of three secured nodes into the folder prod",
+     "moldau cluster init prod a b c"},
+    {"cluster init", "Renew the certificates of all its nodes", "moldau cluster init prod --renew"},
     {"cluster describe", "Show the controller, the brokers and their free disk space",
      "moldau cluster describe"},
     {"cluster brokers", "Show each broker's version, and how many partitions it leads",
@@ -148,7 +151,7 @@ constexpr UsageExample kExamples[] = {
     {"user set", "Read the password from a file", "moldau user set bob --password-file password.txt"},
     {"user list", "List the SCRAM users", "moldau user list"},
     {"user describe", "Show the mechanisms with which alice can log in", "moldau user describe alice"},
-    {"user delete", "Delete a user's credentials, so that new logins fail", "moldau user delete bob"},
+    {"user delete", "Delete a user's credentials, which closes its connections", "moldau user delete bob"},
 };
 
 }  // namespace

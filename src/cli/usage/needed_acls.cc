@@ -24,6 +24,7 @@ constexpr NeededAcls kNeededAcls[] = {
     {"cluster", "Describe", kBothDescribes},
     {"config alter", "AlterConfigs", "AlterConfigs", "AlterConfigs"},
     {"config describe", "DescribeConfigs", "DescribeConfigs", "DescribeConfigs"},
+    {"console", "Alter"},
     {"consume", "", "Read", "Read"},
     {"controller", "Describe", "Describe"},
     {"elect", "Alter", "Describe"},
