@@ -57,6 +57,7 @@ sasl:
 
 # Listeners for clients outside Kubernetes, with the TLS and SASL settings of CLIENT. Each has a bootstrap service and one service
 # for each broker. In `host` and `annotations`, {id} is the broker's id, or "bootstrap".
+# Each needs a login or loadBalancerSourceRanges, unless `config` sets moldau.trusted.networks.
 externalListeners: []
 #  - name: outside
 #    port: 9095
@@ -66,6 +67,11 @@ externalListeners: []
 #    nodePort: 30090               # only with NodePort: the bootstrap port. Broker N gets nodePort + 1 + N.
 #    annotations: {}
 #    loadBalancerSourceRanges: []
+
+# Only the release's own pods reach the ports of the controllers and the brokers. It needs a network plugin that enforces such policies.
+networkPolicy:
+  enabled: true
+  clients: []  # who reaches 9092, 9404 and the registry, as the `from` of an ingress rule; empty: everyone
 
 schemaRegistry:
   # Each broker serves the built-in schema registry, with the TLS and SASL settings of CLIENT. The bootstrap service gets its port.
@@ -95,7 +101,7 @@ serviceAccount:
   annotations: {}  # such as the role for tiered storage
 
 podMonitor:
-  enabled: false  # needs the Prometheus Operator
+  enabled: false  # needs the Prometheus Operator; every pod can then read the metrics, also with a login on the listeners
   labels: {}  # those that your Prometheus selects
   interval: ""  # the default of your Prometheus
 
@@ -113,4 +119,6 @@ podSecurityContext: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
-affinity: {}  # the default prefers one pod on each machine
+# Lets several brokers, or several controllers, run on one machine. Its loss can then take all replicas of a partition.
+shareMachines: false
+affinity: {}  # replaces the rule of shareMachines

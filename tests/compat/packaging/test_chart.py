@@ -16,7 +16,8 @@ from harness.processes import run
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.full
-BALANCED = {"name": "outside", "port": 9095, "type": "LoadBalancer", "host": "kafka-{id}.example.com", "annotations": {"dns": "kafka-{id}"}}
+BALANCED = {"name": "outside", "port": 9095, "type": "LoadBalancer", "host": "kafka-{id}.example.com", "annotations": {"dns": "kafka-{id}"},
+            "loadBalancerSourceRanges": ["203.0.113.0/24"]}
 NODE_PORT = {"name": "lan", "port": 9096, "type": "NodePort", "nodePort": 30010}
 SEPARATE = {"separateControllers": {"enabled": True}}
 REGISTRY = {"schemaRegistry": {"enabled": True}}
@@ -51,6 +52,8 @@ def pod_network():
     ({"extraEnv": [{"name": "KAFKA_ADVERTISED_LISTENERS", "value": "A://a:1"}]}, "Use externalListeners"),
     ({"podLabels": {"app.kubernetes.io/name": "a"}}, "from podLabels"),
     ({"serviceAccount": {"annotations": {"role": "a"}}}, "needs serviceAccount.create"),
+    ({"externalListeners": [BALANCED | {"loadBalancerSourceRanges": []}]}, "could read and delete everything"),
+    ({"externalListeners": [NODE_PORT], "tls": {"secretName": "tls", "clientAuth": "requested"}}, "could read and delete everything"),
     ({"externalListeners": [BALANCED | {"port": 9093}]}, "are taken"),
     ({"externalListeners": [BALANCED | {"host": "one.example.com"}]}, "a host for each broker"),
     ({"externalListeners": [BALANCED | {"type": "NodePort"}]}, "nodePort"),
@@ -92,6 +95,20 @@ def test_checksums_change_with_a_password_but_do_not_reveal_it(tmp_path):
 def test_external_listeners_inherit_client_authentication(tmp_path):
     objects = rendered_objects(tmp_path, {"tls": {"secretName": "tls", "clientAuth": "required"}, "externalListeners": [BALANCED]})
     assert "listener.name.outside.ssl.client.auth=required" in objects["ConfigMap", "moldau"]["data"]["server.properties"]
+
+
+def test_the_nodes_ports_and_machines_are_their_own(tmp_path):
+    objects = rendered_objects(tmp_path, SEPARATE | REGISTRY | {"externalListeners": [BALANCED], "podMonitor": {"enabled": True}})
+    own, *others = objects["NetworkPolicy", "moldau"]["spec"]["ingress"]
+    assert {port["port"] for rule in others for port in rule["ports"]} == {9092, 9404, 8081, 9095}
+    for name in ("moldau", "moldau-controller"):
+        pod = objects["StatefulSet", name]["spec"]["template"]
+        assert pod["metadata"]["labels"]["app.kubernetes.io/name"] in own["from"][0]["podSelector"]["matchExpressions"][0]["values"]
+        assert list(pod["spec"]["affinity"]["podAntiAffinity"]) == ["requiredDuringSchedulingIgnoredDuringExecution"]
+    file = objects["ConfigMap", "moldau"]["data"]["server.properties"]
+    assert "moldau.admin.listener=:9404\n" in file and "moldau.trusted.networks=private,203.0.113.0/24" in file
+    shared = rendered_objects(tmp_path, {"shareMachines": True, "networkPolicy": {"enabled": False}})
+    assert ("NetworkPolicy", "moldau") not in shared and "required" not in str(shared["StatefulSet", "moldau"]["spec"]["template"]["spec"]["affinity"])
 
 
 def test_the_api_server_accepts_the_features(release):
@@ -194,7 +211,7 @@ def test_only_a_drained_broker_is_removed(context, api_server, pod_network):
     with pod.path("/etc/hosts").open("a") as hosts:  # broker 2 is down
         hosts.write(f"{pod_network.address(3)} moldau-2.moldau-nodes.space.svc.cluster.local\n")
     pod.run("moldau", "topic", "create", "orders", "--partitions", "4", "--replication-factor", "1")
-    assert "need no login" in release.apply(values | {"replicas": 3}).stdout
+    release.apply(values | {"replicas": 3})
     output, replicas = scale_down(release, pod, 2)
     assert "Broker 2 does not report" in output and replicas == 3
     assert "broker decommission 2" in release.apply({"replicas": 2}, "--no-hooks").stdout

@@ -133,6 +133,15 @@ listener.security.protocol.map: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 {{- if (.Values.rack).enabled }}
 {{- $_ := set $keys "replica.selector.class" "org.apache.kafka.common.replica.RackAwareReplicaSelector" }}
 {{- end }}
+{{- if (.Values.podMonitor).enabled }}
+{{- $_ := set $keys "moldau.admin.listener" ":9404" }}
+{{- end }}
+{{- /* A load balancer may pass its clients' addresses on. */}}
+{{- $ranges := list }}
+{{- range .Values.externalListeners }}{{ $ranges = concat $ranges (.loadBalancerSourceRanges | default list) }}{{ end }}
+{{- with $ranges }}
+{{- $_ := set $keys "moldau.trusted.networks" (prepend (uniq .) "private") }}
+{{- end }}
 {{- range $key, $value := .Values.config }}
 {{- $_ := set $keys $key $value }}
 {{- end }}
@@ -144,6 +153,13 @@ listener.security.protocol.map: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 {{- range $key := keys $keys }}
 {{- $own := replace "listener.name.client." (printf "listener.name.%s." $listener.name) $key }}
 {{- if not (hasKey $keys $own) }}{{ $_ := set $keys $own (get $keys $key) }}{{ end }}
+{{- end }}
+{{- $protocol := regexFind (printf `(^|[^\w-])%s:\w+` (upper .name)) (get $keys "listener.security.protocol.map" | toString | upper) }}
+{{- $certificates := get $keys (printf "listener.name.%s.ssl.client.auth" .name) | default (get $keys "ssl.client.auth") | toString }}
+{{- $hasLogin := or (contains ":SASL_" $protocol) (and (hasSuffix ":SSL" $protocol) (eq $certificates "required")) }}
+{{- $hasRanges := and (eq .type "LoadBalancer") .loadBalancerSourceRanges }}
+{{- if not (or $hasLogin $hasRanges (hasKey ($.Values.config | default dict) "moldau.trusted.networks")) }}
+{{- fail (printf "Anyone who reaches the external listener %s could read and delete everything. Set sasl.secretName, tls.clientAuth=required, or its loadBalancerSourceRanges. If something else guards it, set moldau.trusted.networks in config." .name) }}
 {{- end }}
 {{- end }}
 {{- range $key, $value := $keys }}

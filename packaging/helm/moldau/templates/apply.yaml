@@ -90,7 +90,7 @@ spec:
               {{- end }}
               add security.protocol $protocol
               printf %s "$properties" |
-                moldau apply /etc/moldau/apply/cluster.yaml --update-passwords --timeout 60 -b "$servers" --command-config /proc/self/fd/0
+                moldau apply /etc/moldau/apply/cluster.yaml --timeout 60 -b "$servers" --command-config /proc/self/fd/0
           volumeMounts:
             {{- range $index, $path := keys $secrets | sortAlpha }}
             - {name: secret-{{ $index }}, mountPath: {{ quote $path }}, readOnly: true}

@@ -29,13 +29,8 @@ spec:
         - bash
         - -c
         - |
-          set -o pipefail
           for id in {{ untilStep (int .Values.replicas) $installed 1 | join " " }}; do
-            if ! count=$(timeout 20 wget -q -O - "http://{{ $name }}-$id.{{ include "moldau.domain" . }}:9404/metrics" | awk '
-                /^moldau_ready[ {]/ { ready = $NF }
-                /^moldau_lane_stalled[ {]/ { stalled += $NF }
-                /^kafka_server_replicamanager_(partition|offlinereplica)count[ {]/ { seen = 1; count += $NF }
-                END { print count; exit !(ready && seen && !stalled) }'); then
+            if ! count=$(timeout 20 wget -q -O - "http://{{ $name }}-$id.{{ include "moldau.domain" . }}:9404/replicas"); then
               echo "Broker $id does not report its replicas. If it is lost, run 'moldau broker decommission $id' and upgrade with --no-hooks."
               exit 1
             elif [ "$count" != 0 ]; then

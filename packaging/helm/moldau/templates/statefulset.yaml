@@ -51,12 +51,19 @@ spec:
       {{- else }}
       affinity:
         podAntiAffinity:
+          {{- if not .Values.shareMachines }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "moldau.selector" . | nindent 18 }}
+          {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {{- include "moldau.selector" . | nindent 20 }}
+          {{- end }}
       {{- end }}
       {{- if (.Values.rack).enabled }}
       topologySpreadConstraints:
