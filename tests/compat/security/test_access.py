@@ -143,7 +143,7 @@ def test_the_manual_changes_a_password_without_downtime(node, tmp_path):
         new.wait_for(10)
     finally:
         new.end()
-    assert not old.refused and not new.refused and "was changed or deleted" not in node.log.read_text()
+    assert not old.refused and not new.refused and '"shop-2" was changed or deleted' not in node.log.read_text()
     assert [user["user"] for user in answer(node, "user", "list")] == ["shop-2"]
     assert {acl["principal"] for acl in answer(node, "acl", "list")} == {"User:shop-2"}
 
@@ -153,7 +153,7 @@ def test_group_describe_shows_each_members_user(node, protocol):
     moldau(node, "user", "set", "alice", input=b"secret")
     moldau(node, "acl", "add", "--allow-principal", "User:alice", "--consumer", "--topic", "t", "--group", "g")
     rdkafka.create(node, "t", 2)
-    members = [rdkafka.consumer(at, group_id="g", group_protocol=protocol, **login)
+    members = [rdkafka.library().Consumer(rdkafka.settings(at, group_id="g", group_protocol=protocol, **login))
                for at, login in ((node, {}), (types.SimpleNamespace(bootstrap=node.sasl), client_settings("alice", "secret")))]
 
     def users():

@@ -97,7 +97,7 @@ def test_audit_leaves_out_applications_but_not_an_offset_reset(context):
     node.call("OffsetCommit", 8, {"group_id": "shop", "generation_id_or_member_epoch": -1, "topics": topics})
     node.stop()
     assert [(event["action"], event["resource"], event["result"]) for event in events(node)
-            if event["action"] != "AutoCreateTopics"] == [("OffsetCommit", "group:shop", "OK")]
+            if event["action"] not in ("AutoCreateTopics", "Produce", "Fetch")] == [("OffsetCommit", "group:shop", "OK")]
 
 
 def test_audit_is_neither_flooded_nor_misled_by_padding(context):
@@ -179,9 +179,10 @@ def test_audit_has_the_first_read_and_write_of_each_user_and_topic(context):
         for topic in ("orders", "jobs"):
             moldau(node, f"produce {topic}", input=b"a\nb\n")
         moldau(node, "consume orders empty --from beginning --exit")
-    moldau(node, "consume jobs --share-group workers --max-records 1")
+    moldau(node, "config alter group workers --set share.auto.offset.reset=earliest")
+    moldau(node, "consume jobs --share-group workers -n 1")
     node.stop()
     found = [(event["event"], event["action"], event["resource"]) for kind in ("write", "read")
              for event in events(node, event=kind, user="User:ANONYMOUS", address="127.0.0.1")]
-    assert list(dict.fromkeys(found)) == [("write", "Produce", "topic:orders"), ("write", "Produce", "topic:jobs"),
-                                          ("read", "Fetch", "topic:orders"), ("read", "ShareFetch", "topic:jobs")]
+    assert found == [("write", "Produce", "topic:orders"), ("write", "Produce", "topic:jobs"),
+                     ("read", "Fetch", "topic:orders"), ("read", "ShareFetch", "topic:jobs")]

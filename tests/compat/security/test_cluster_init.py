@@ -84,7 +84,7 @@ def test_the_first_cluster_of_the_manual_is_secured(context):
     hosts = first_cluster(context)
     for command, shown in hosts.steps:
         if command.startswith("kafka-"):
-            command, shown = "echo hello | moldau produce orders --context prod", []
+            command, shown = "moldau topic create orders --context prod && echo hello | moldau produce orders --context prod", []
         manual.assert_shown(shown, hosts.shell(command, terminal=True).stdout)
     assert hosts.shell("moldau cluster brokers -b a:9092 --timeout 1 --context none", check=False).returncode == 1
     assert "logs in to the other nodes" in hosts.shell("moldau user delete node --context prod", check=False).stderr
