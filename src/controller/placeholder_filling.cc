@@ -7,6 +7,7 @@
 
 #include "controller/configs/topic_configs.h"
 #include "controller/partition/partition_changes.h"
+#include "metadata/cordons.h"
 
 namespace moldau {
 namespace {
@@ -99,15 +100,15 @@ class Filling {
   std::vector<Gap> gaps_;  // a heap, the neediest on top
 };
 
-bool takes_replicas(const BrokerRegistration& broker) {
-  return broker.is_active() && broker.has_uncordoned_dir();
+bool takes_replicas(const ClusterImage& image, const BrokerRegistration& broker) {
+  return broker.is_active() && !is_cordoned(image, broker);
 }
 
 class Sweep {
  public:
   explicit Sweep(const ControllerView& view) : view_(view) {
     view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-      if (takes_replicas(broker) && !view.sessions.is_shutting_down(id))
+      if (takes_replicas(view.image, broker) && !view.sessions.is_shutting_down(id))
         candidates_.push_back({id, broker.rack, static_cast<int64_t>(view.index.carried_by(id).size())});
     });
   }
@@ -143,7 +144,7 @@ class Sweep {
 
 OwnPlan plan_filling(const ControllerView& view, BrokerId joining) {
   const BrokerRegistration* broker = view.image.broker(joining);
-  if (!broker || !takes_replicas(*broker) || view.sessions.is_shutting_down(joining)) return {};
+  if (!broker || !takes_replicas(view.image, *broker) || view.sessions.is_shutting_down(joining)) return {};
   return Filling(view).fill(
       [&](const PartitionRegistration& p) { return p.replicas.contains(joining) ? kNoBroker : joining; });
 }

@@ -116,7 +116,7 @@ class Reassignments {
 
   Status begin(const TopicImage& topic, PartitionId index, const PartitionRegistration& p,
                const std::vector<int32_t>& replicas) {
-    TRY(validate_manual_assignment(view_.image, replicas, std::nullopt));
+    TRY(validate_manual_assignment(view_.image, replicas, std::nullopt, p.replicas));
     const size_t factor = replication_factor(p);
     if (!request_.allow_replication_factor_change && replicas.size() != factor)
       return fail(ErrorCode::kInvalidReplicationFactor, "The replication factor is changed from " +

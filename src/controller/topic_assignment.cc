@@ -6,6 +6,7 @@
 #include "controller/configs/replica_goals.h"
 #include "controller/partition/partition_changes.h"
 #include "controller/under_replicated.h"
+#include "metadata/cordons.h"
 
 namespace moldau {
 namespace {
@@ -96,14 +97,14 @@ PartitionId first_of_partitions(size_t count) {
 std::vector<UsableBroker> usable_brokers(const ControllerView& view) {
   std::vector<UsableBroker> usable;
   view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    if (!view.sessions.is_shutting_down(id) && broker.has_uncordoned_dir())
+    if (!view.sessions.is_shutting_down(id) && !is_cordoned(view.image, broker))
       usable.push_back({id, broker.rack, broker.fenced});
   });
   return usable;
 }
 
 Status validate_manual_assignment(const ClusterImage& image, std::span<const int32_t> brokers,
-                                  std::optional<size_t> replication_factor) {
+                                  std::optional<size_t> replication_factor, const ReplicaList& holders) {
   if (brokers.empty())
     return refuse_assignment("The manual partition assignment includes an empty replica list.");
   std::vector<int32_t> sorted(brokers.begin(), brokers.end());
@@ -114,7 +115,7 @@ Status validate_manual_assignment(const ClusterImage& image, std::span<const int
     if (!broker)
       return refuse_assignment("The manual partition assignment includes broker " + id +
                                ", but no such broker is registered.");
-    if (!broker->has_uncordoned_dir())
+    if (is_cordoned(image, *broker) && !holders.contains(broker->id))
       return refuse_assignment("The manual partition assignment includes broker " + id +
                                ", but all its log directories are cordoned.");
     if (i && sorted[i] == sorted[i - 1])

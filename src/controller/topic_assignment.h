@@ -29,8 +29,9 @@ Result<std::vector<PartitionRegistration>> assign_more_partitions(
 
 // Ids given by a person: not empty, registered, with a directory that isn't cordoned, each once, as many as
 // before.
+// `holders` have a replica already, so they may be cordoned.
 Status validate_manual_assignment(const ClusterImage& image, std::span<const int32_t> brokers,
-                                  std::optional<size_t> replication_factor);
+                                  std::optional<size_t> replication_factor, const ReplicaList& holders = {});
 // Brokers that the placer may use: registered, not about to shut down, with a directory that isn't cordoned;
 // fenced ones too.
 std::vector<UsableBroker> usable_brokers(const ControllerView& view);

@@ -9,6 +9,7 @@
 #include "base/planted_bug.h"
 #include "config/tier/tier_options.h"
 #include "config/value.h"
+#include "metadata/cordons.h"
 #include "metadata/defaults.h"
 #include "metadata/peers.h"
 #include "metadata/topic_names.h"
@@ -275,6 +276,26 @@ void BrokerSide::on_root_failed(size_t root, const Error& error) {
   lifecycle_->set_offline_dirs(std::move(directories));
 }
 
+// True: that is a change.
+bool BrokerSide::cordon_directories(const config::BrokerValues& values) {
+  const std::string list(text_of(kCordonedLogDirs, values));
+  const auto entries = config::split_list(list);
+  const auto plain = [](std::string_view path) {
+    return (std::filesystem::absolute(path) / "").lexically_normal();
+  };
+  std::vector<Uuid> cordoned;
+  bool changed = false;
+  for (size_t i = 0; i < directories_->roots(); ++i) {
+    const bool is_listed = std::ranges::any_of(entries, [&](std::string_view entry) {
+      return entry == "*" || (!entry.empty() && plain(entry) == plain(directories_->root(i).root()));
+    });
+    changed |= directories_->set_cordoned(i, is_listed);
+    if (is_listed) cordoned.push_back(directory_id(i));
+  }
+  lifecycle_->set_cordoned_dirs(std::move(cordoned));
+  return changed;
+}
+
 void BrokerSide::build_upkeep() {
   checkpoints_ = std::make_unique<CheckpointSchedule>(
       home_, *partitions_, assignment_->checkpoints(),
@@ -323,6 +344,7 @@ void BrokerSide::build_lifecycle() {
                                                        std::move(lifecycle),
                                                        [this](BrokerState state) { on_state(state); });
   lifecycle_->set_config_arguments(options_.config_arguments);
+  cordon_directories({options_.given});
   lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
     report_node(heartbeat);
     repairs_->add_to(heartbeat);
@@ -465,6 +487,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   if (std::ranges::any_of(change.delta->configs, bears_on_brokers)) {
     const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
     cleaner_->set_options(cleaner_options(values));
+    if (cordon_directories(values)) lifecycle_->heartbeat_soon();
     assignment_->moves().set_options(move_options(values, options_.log_dirs.size()));
     const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));
     directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));

@@ -109,6 +109,7 @@ class BrokerSide final : public ImageSubscriber {
   void build_share_delivery();
   void on_root_failed(size_t root, const Error& error);
   void build_upkeep();
+  bool cordon_directories(const config::BrokerValues& values);
   void build_lifecycle();
   void report_node(protocol::BrokerHeartbeatRequest& heartbeat);
   void report_directories(const ClusterImage& image, const ClusterDelta& delta);

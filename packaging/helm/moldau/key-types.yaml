@@ -1,6 +1,8 @@
 # Generated from schema/config/broker.config: MOLDAU_REWRITE=1 ./dev pytest -k types_of_the_key_table
 password:
 - delegation.token.secret.key
+- moldau.console.token
+- moldau.initial.users
 - moldau.schema.registry.basic.auth.user.info
 - moldau.schema.registry.bearer.auth.token
 - moldau.schema.registry.ssl.key.password
@@ -68,6 +70,7 @@ text:
 - moldau.schema.registry.ssl.truststore.location
 - moldau.schema.registry.ssl.truststore.type
 - moldau.schema.registry.url
+- moldau.trusted.networks
 - principal.builder.class
 - process.roles
 - remote.log.metadata.manager.class.name

@@ -7,6 +7,7 @@
 
 #include "api/services.h"
 #include "io/fan_out.h"
+#include "metadata/cordons.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/describe_log_dirs.h"
 
@@ -15,7 +16,9 @@ namespace {
 
 using LogDirPartition = std::pair<std::string, int32_t>;
 
-bool is_cordoned(const BrokerRegistration* broker, const Uuid& directory) {
+bool is_cordoned_directory(const ClusterImage& image, BrokerId id, const Uuid& directory) {
+  const BrokerRegistration* broker = image.broker(id);
+  if (broker && is_cordoned(image, *broker)) return true;
   return broker && broker->cordoned_log_dirs &&
          std::ranges::find(*broker->cordoned_log_dirs, directory) != broker->cordoned_log_dirs->end();
 }
@@ -81,7 +84,7 @@ void handle_describe_log_dirs(Services& services, Call call) {
     const ClusterImage& image = services.image(open->lane());
     for (const ports::LogDir& dir : dirs) {
       put(response, dir, wanted ? &*wanted : nullptr, image, consumed);
-      response.results.back().is_cordoned = is_cordoned(image.broker(services.node.id), dir.directory_id);
+      response.results.back().is_cordoned = is_cordoned_directory(image, services.node.id, dir.directory_id);
     }
     open->reply(response);
   };

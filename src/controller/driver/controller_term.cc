@@ -7,6 +7,7 @@
 #include "controller/activation.h"
 #include "controller/broker_planner.h"
 #include "controller/election/unclean_notice.h"
+#include "controller/healing/journal.h"
 #include "controller/state/demoted_brokers.h"
 #include "controller/state/plan_batches.h"
 #include "metadata/degraded_deadline.h"
@@ -58,6 +59,10 @@ Status ControllerTerm::activate(const RecordBuffer& bootstrap, std::string_view 
   TRY(check_supported(replay_.image().features()));
   derived_.set_now(lane_.clock().now());
   derived_.rebuild(replay_.image());
+  const healing::Journal journal = healing::Journal::read(replay_.image());
+  for (const auto& [which, move] : journal.moves)
+    derived_.transitions().note_own_move(
+        which, {move.reason == healing::Reason::kGrowth ? Operation::kGrowth : Operation::kHealing});
   if (const Vacancies::Counts found = vacancies(); found.vacancies > 0)
     runtime_.logger().info(kComponent, fmt::format("found {} placeholder replica(s) in {} partition(s)",
                                                    found.vacancies, found.partitions));
@@ -104,6 +109,9 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   if (!appended) return appended;
   if (!could_register) register_after_upgrade();
   if (bears_on_defaults(cause.operation)) work_.review_defaults();
+  if (cause.operation == Operation::kReassignment || cause.operation == Operation::kConfiguration)
+    work_.note_throttles();
+  if (cause.operation == Operation::kTopicDeletion) work_.review_throttles();
   work_.elect_soon();
   healer_.wake();
   for (const std::string& news : derived_.vacancies().take_news())
@@ -243,6 +251,7 @@ void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId 
       term_.runtime_.logger().limited(io::Level::kWarn, kComponent, line);
     if (after.isr.size() > before->isr.size() && after.replicas.contains(BrokerId(-1)))
       term_.work_.review_placeholders();
+    if (before->is_reassigning() && !after.is_reassigning()) term_.work_.review_throttles();
   }
   changes.on_partition(topic, partition, before, after);
   ObservedState::on_partition(topic, partition, before, after);

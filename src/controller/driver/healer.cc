@@ -69,7 +69,9 @@ void Healer::run_pass() {
   const std::string_view why = plan.response.status.enabled
                                    ? "automatic healing (auto.heal.enable)"
                                    : "the growth of a default replication factor, or the end of healing";
-  if (!term_.apply_own(changes, {Operation::kHealing}, why)) return wake();
+  if (!term_.apply_own(changes, {plan.response.status.enabled ? Operation::kHealing : Operation::kGrowth},
+                       why))
+    return wake();
 
   healing::Outcome& outcome = plan.response;
   if (outcome.status.completed > 0) reached<"healing completed a move">();

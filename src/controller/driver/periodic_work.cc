@@ -11,6 +11,7 @@
 #include "controller/election/damaged_leaders.h"
 #include "controller/election/unfit_moves.h"
 #include "controller/election_planner.h"
+#include "controller/healing/user_throttles.h"
 #include "controller/placeholder_filling.h"
 #include "controller/reassignment_planner.h"
 #include "controller/state/demoted_brokers.h"
@@ -34,6 +35,7 @@ bool takes_replicas(const BrokerRegistration* broker) {
 
 void PeriodicWork::start() {
   running_ = true;
+  note_throttles();
   sweep();
   review_reassignments();  // the previous controller may have ended right after a change of configuration
   if (options_.auto_leader_rebalance)
@@ -92,8 +94,7 @@ void PeriodicWork::review_damaged_leaders() {
 void PeriodicWork::move_damaged_leaders() {
   moving_damaged_ = false;
   const OwnPlan pass = plan_damaged_leaders(term_.view(), elections_per_pass());
-  if (term_.apply_own(pass, {Operation::kPreferredElection}, "the leader's log has damaged records") &&
-      pass.more)
+  if (term_.apply_own(pass, {Operation::kDamagedLog}, "the leader's log has damaged records") && pass.more)
     review_damaged_leaders();
 }
 
@@ -103,13 +104,13 @@ void PeriodicWork::review_unfit(BrokerId broker) {
 
 void PeriodicWork::move_from_unfit() {
   for (const BrokerId broker : std::exchange(unfit_, {})) {
-    const bool is_degraded = term_.view().is_degraded(broker);
-    const OwnPlan pass = plan_unfit_moves(term_.view(), broker, elections_per_pass());
-    const char* const otherwise = is_demoted(term_.view().image, broker) ? " is demoted" : " has a full disk";
-    const std::string why =
-        "broker " + std::to_string(broker.value) + (is_degraded ? " is degraded" : otherwise);
-    if (term_.apply_own(pass, {is_degraded ? Operation::kIsrChange : Operation::kPreferredElection, broker},
-                        why) &&
+    const ControllerView view = term_.view();
+    const auto [operation, state] =
+        view.is_degraded(broker)         ? std::pair(Operation::kDegradation, "is degraded")
+        : is_demoted(view.image, broker) ? std::pair(Operation::kDemotion, "is demoted")
+                                         : std::pair(Operation::kFullDisk, "has a full disk");
+    const OwnPlan pass = plan_unfit_moves(view, broker, elections_per_pass());
+    if (term_.apply_own(pass, {operation, broker}, "broker " + std::to_string(broker.value) + " " + state) &&
         pass.more)
       review_unfit(broker);
   }
@@ -158,6 +159,29 @@ void PeriodicWork::complete_reassignments() {
   if (completing_) go_on(&PeriodicWork::complete_reassignments);
 }
 
+void PeriodicWork::note_throttles() {
+  if (!running_) return;
+  std::vector<TopicPartition> moving;
+  for (const auto& entry : term_.operations().reassigned_since()) moving.push_back(entry.first);
+  OwnPlan notes;
+  notes.atomic = false;
+  notes.records = healing::note_user_throttles(term_.view().image, moving);
+  term_.apply_own(notes, {Operation::kThrottle}, "a throttled reassignment");
+}
+
+void PeriodicWork::review_throttles() {
+  if (running_ && !std::exchange(ending_throttles_, true)) go_on(&PeriodicWork::end_throttles);
+}
+
+void PeriodicWork::end_throttles() {
+  ending_throttles_ = false;
+  healing::EndedThrottles ended = healing::end_user_throttles(term_.view().image);
+  OwnPlan pass;
+  pass.records = std::move(ended.records);
+  if (term_.apply_own(pass, {Operation::kThrottle}, "the end of a throttled reassignment") && ended.more)
+    review_throttles();
+}
+
 void PeriodicWork::elect_uncleanly() {
   const OwnPlan pass = plan_unclean_elections(term_.view());
   const bool again = term_.apply_own(pass, {Operation::kUncleanElection},
@@ -184,6 +208,7 @@ void PeriodicWork::sweep() {
   fill_all();
   if (std::exchange(completion_failed_, false)) review_reassignments();
   tell_of_lost_leaders();
+  review_throttles();
   review_defaults();
   sweep_timer_ = lane_.after(kSweepInterval, [this] { sweep(); });
 }

@@ -31,6 +31,9 @@ class PeriodicWork {
   void review_reassignments();
   // Moves leaderships away from damaged replicas, in tasks of their own.
   void review_damaged_leaders();
+  // At once, so that the note is in the metadata log before the move's end can be.
+  void note_throttles();
+  void review_throttles();             // a move has ended
   void review_defaults();              // a registration, a feature or a configuration has changed
   void review_placeholders();          // a replica has caught up, so the next one may follow
   void review_unfit(BrokerId broker);  // it is degraded or demoted, or has a full disk
@@ -39,6 +42,7 @@ class PeriodicWork {
   void elect_from_log_ends();
   void review_leaderless();
   void complete_reassignments();
+  void end_throttles();
   void move_damaged_leaders();
   void move_from_unfit();
   void change_defaults();
@@ -60,6 +64,7 @@ class PeriodicWork {
   std::string logged_reports_;  // the last line about awaited log ends
   std::string logged_conflicts_, logged_defaults_;
   bool changing_defaults_ = false;               // change_defaults() is on its way
+  bool ending_throttles_ = false;                // end_throttles() is on its way
   bool filling_ = false;                         // fill_next() is on its way
   bool sweeping_ = false;                        // fill_all() is on its way
   bool electing_ = false;                        // elect_from_log_ends() is on its way

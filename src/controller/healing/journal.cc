@@ -8,6 +8,7 @@
 
 #include "config/auto_heal.h"
 #include "config/value.h"
+#include "controller/healing/user_throttles.h"
 
 namespace moldau::healing {
 namespace {
@@ -137,6 +138,7 @@ void Journal::write_changes(const ClusterImage& image, RecordBuffer& records) co
   std::map<std::string, std::string> entries = entries_of(*this);
   if (const ConfigValues* stored = image.configs(resource.type, resource.name)) {
     stored->for_each([&](const std::string& key, const std::string& value) {
+      if (key.starts_with(kUserThrottlePrefix)) return;
       const auto at = entries.find(key);
       if (at == entries.end())
         add_config_record(records, resource, key, std::nullopt);

@@ -4,19 +4,12 @@
 #include <cmath>
 
 #include "config/value.h"
+#include "metadata/cordons.h"
 
 namespace moldau::healing {
 namespace {
 
 constexpr int64_t kAmpleMarginPercent = 10;
-
-// Apache Kafka's brokers report their cordons. Moldau's don't, so the dynamic key is read too.
-bool is_cordoned(const ClusterImage& image, const BrokerRegistration& broker) {
-  const std::string* dirs =
-      image.config(ConfigType::kBroker, std::to_string(broker.id.value), "cordoned.log.dirs");
-  const bool reports = broker.cordoned_log_dirs && !broker.cordoned_log_dirs->empty();
-  return reports ? !broker.has_uncordoned_dir() : dirs && !config::trim(*dirs).empty();
-}
 
 Space space_of(const Disk& disk, int64_t percent, double more_bytes) {
   if (disk.total_bytes <= 0) return Space::kAmple;

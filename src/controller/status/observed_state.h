@@ -13,6 +13,7 @@ namespace moldau {
 class ObservedState : public DerivedState {
  public:
   const TransitionRing& transitions() const { return transitions_; }
+  TransitionRing& transitions() { return transitions_; }
   const RunningOperations& operations() const { return operations_; }
   RunningOperations& operations() { return operations_; }
   const Vacancies& vacancies() const { return vacancies_; }

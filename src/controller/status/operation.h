@@ -38,7 +38,6 @@ enum class Operation : uint8_t {
   kPartitionCreation,
   kTopicDeletion,
   kReassignment,
-  kElection,  // that somebody asked for
   kPreferredElection,
   kUncleanElection,
   kIsrChange,
@@ -60,6 +59,12 @@ enum class Operation : uint8_t {
   kHealing,
   kSecurity,     // ACLs, SCRAM credentials and delegation tokens
   kBrokerCrash,  // a broker failure that was detected before the session expired
+  kDemotion,
+  kDegradation,
+  kFullDisk,
+  kDamagedLog,
+  kThrottle,
+  kGrowth,  // of a default replication factor
 };
 
 constexpr std::string_view name_of(Operation operation) {
@@ -68,7 +73,6 @@ constexpr std::string_view name_of(Operation operation) {
                                          "onNewPartitionCreation",
                                          "topic deletion",
                                          "onPartitionReassignment",
-                                         "election",
                                          "preferred election",
                                          "unclean election",
                                          "ISR change",
@@ -89,7 +93,13 @@ constexpr std::string_view name_of(Operation operation) {
                                          "election from log ends",
                                          "healing",
                                          "ACLs and credentials",
-                                         "onBrokerFailure"};
+                                         "onBrokerFailure",
+                                         "demotion",
+                                         "degradation",
+                                         "full disk",
+                                         "damaged log",
+                                         "throttle of a reassignment",
+                                         "growth of the replication factor"};
   return kNames[static_cast<int>(operation)];
 }
 
@@ -122,8 +132,8 @@ inline Cause cause_of(const protocol::AlterMirrorRequest&) {
 inline Cause cause_of(const protocol::ReportMirrorRequest& r) {
   return {r.topics.empty() ? Operation::kConfiguration : Operation::kTopicCreation};
 }
-inline Cause cause_of(const protocol::ElectLeadersRequest&) {
-  return {Operation::kElection};
+inline Cause cause_of(const protocol::ElectLeadersRequest& r) {
+  return {r.election_type == 0 ? Operation::kPreferredElection : Operation::kUncleanElection};
 }
 inline Cause cause_of(const protocol::AlterPartitionReassignmentsRequest&) {
   return {Operation::kReassignment};

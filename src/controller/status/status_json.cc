@@ -6,6 +6,7 @@
 #include "controller/status/controller_status.h"
 #include "controller/status/mirror_operations.h"
 #include "controller/status/reassignment_steps.h"
+#include "metadata/cordons.h"
 #include "protocol/json.h"
 #include "protocol/metadata_record.h"
 
@@ -97,7 +98,7 @@ std::string why_unfilled(const ClusterImage& image, const PartitionRegistration&
   if (!p.has_leader()) return "a leader";
   bool anybody = false;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    anybody |= broker.is_active() && broker.has_uncordoned_dir() && !p.replicas.contains(id);
+    anybody |= broker.is_active() && !is_cordoned(image, broker) && !p.replicas.contains(id);
   });
   return anybody ? "the next pass" : "an active broker that has no replica of it";
 }

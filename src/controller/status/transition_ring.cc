@@ -38,10 +38,40 @@ void TransitionRing::note(const TopicPartition& which, const PartitionRegistrati
   t.to = state_of(&after);
   t.before = before ? PartitionShape(*before) : PartitionShape();
   t.after = PartitionShape(after);
-  // The leader's request adds the last new replica to the ISR. All else in this record is the reassignment's doing.
-  if (t.cause.operation == Operation::kIsrChange && before && before->is_reassigning() &&
-      !after.is_reassigning())
-    t.cause = {Operation::kReassignment};
+  if (before) t.cause = true_cause(which, *before, after);
+}
+
+// A hand-over and a move end with the leader's request for an ISR change. That record belongs to what began them.
+Cause TransitionRing::true_cause(const TopicPartition& which, const PartitionRegistration& before,
+                                 const PartitionRegistration& after) {
+  Cause cause = cause_;
+  const bool is_proposal = cause_.operation == Operation::kIsrChange;
+  if (after.hand_over && !before.hand_over) hand_overs_[which] = cause_;
+  if (before.hand_over && !after.hand_over) {
+    const auto begun = hand_overs_.extract(which);
+    if (is_proposal && after.leader != before.leader)
+      cause = begun ? begun.mapped() : Cause{Operation::kPreferredElection};
+  }
+  if (after.is_reassigning()) {
+    if (cause_.operation == Operation::kHealing || cause_.operation == Operation::kGrowth)
+      own_moves_[which] = cause_;
+    else if (cause_.operation == Operation::kReassignment)
+      own_moves_.erase(which);
+  } else if (before.is_reassigning()) {
+    const auto begun = own_moves_.extract(which);
+    const bool is_complete = std::ranges::all_of(
+        before.adding_replicas.raw(), [&](int32_t id) { return after.replicas.contains(BrokerId(id)); });
+    if (is_proposal || (cause_.operation == Operation::kReassignment && is_complete))
+      cause = begun ? begun.mapped() : Cause{Operation::kReassignment};
+  }
+  return cause;
+}
+
+void TransitionRing::clear() {
+  entries_.clear();
+  next_ = 0;
+  hand_overs_.clear();
+  own_moves_.clear();
 }
 
 void TransitionRing::note_broker(BrokerId id, const BrokerRegistration* before,
@@ -59,6 +89,9 @@ void TransitionRing::note_deleted(const TopicImage& topic) {
   t.from = t.to = PartitionState::kNonExistent;
   t.before = t.after = {};
   t.topic = topic.name;
+  for (auto* begun : {&hand_overs_, &own_moves_})
+    begun->erase(begun->lower_bound({topic.id, kWholeTopic}),
+                 begun->upper_bound({topic.id, PartitionId(INT32_MAX)}));
 }
 
 template <class Visit>

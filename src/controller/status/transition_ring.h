@@ -4,6 +4,7 @@
 //
 // About 400 bytes an entry, taken as they are needed; a full ring allocates nothing for records of the usual size.
 #pragma once
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -67,7 +68,9 @@ class TransitionRing {
             const PartitionRegistration& after);
   void note_deleted(const TopicImage& topic);
   void note_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after);
-  void clear() { entries_.clear(), next_ = 0; }
+  void clear();
+  // That an earlier controller has begun.
+  void note_own_move(const TopicPartition& which, const Cause& cause) { own_moves_[which] = cause; }
 
   // Of one partition, the oldest first, at most the last `most`. Also of topics that had the name before.
   // The changes of brokers in that time stand between them.
@@ -77,6 +80,8 @@ class TransitionRing {
 
  private:
   Transition& next(const TopicPartition& which);
+  Cause true_cause(const TopicPartition& which, const PartitionRegistration& before,
+                   const PartitionRegistration& after);
   template <class Visit>
   void each(Visit&& visit) const;  // the oldest first
 
@@ -86,6 +91,7 @@ class TransitionRing {
   Offset offset_{-1};
   WallMs at_ = 0;
   Cause cause_;
+  std::map<TopicPartition, Cause> hand_overs_, own_moves_;  // that are under way, with what began them
 };
 
 }  // namespace moldau

@@ -52,7 +52,6 @@ struct PlacedPartition {
 enum class BrokerRole : uint8_t {
   kReceives,
   kGives,  // it may lose replicas, but gets none
-  kSpare,  // like kFixed, but it gets a replica that no other broker can take
   kFixed,  // its partitions get only the changes that they must have. So do those of a broker that is not listed
   kLeaves,  // all its replicas move
 };

@@ -360,17 +360,6 @@ TEST(PlacementPlanner, PartitionsWithAPlaceholderOrAnUnusableBrokerStay) {
   EXPECT_EQ(c.changed, 0);
 }
 
-TEST(PlacementPlanner, ASpareBrokerGetsOnlyWhatNoOtherCanTake) {
-  PlannedCluster c(3, 1);
-  c.add_topic({{0}, {0}, {0, 1}});
-  c.brokers[0].role = BrokerRole::kLeaves;
-  c.brokers[2].role = BrokerRole::kSpare;
-  c.perform({});
-  EXPECT_EQ(c.holders(), (std::vector<Replicas>{{1}, {1}, {2, 1}}));
-  c.partitions[1].factor = 3;
-  EXPECT_EQ(plan_placement(c.partitions, c.brokers, {}).error().partition, 1U);
-}
-
 struct LargeShape {
   int32_t brokers, racks;
   size_t topics;

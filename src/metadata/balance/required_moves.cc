@@ -48,10 +48,9 @@ class RequiredMoves {
 
   bool fill(PlacedPartition& p, size_t place) {
     const auto penalty_of = [&](int32_t at) -> std::optional<BrokerPenalty> {
-      const bool is_spare = layout_.broker(at).role == BrokerRole::kSpare;
-      if (!is_spare && !layout_.receives(at)) return std::nullopt;
+      if (!layout_.receives(at)) return std::nullopt;
       // Failover: among equals, the broker that follows this leader least often.
-      return BrokerPenalty{(is_spare ? 2 : 0) + (layout_.in_rack_of(p.replicas, at) > 0 ? 1 : 0),
+      return BrokerPenalty{layout_.in_rack_of(p.replicas, at) > 0 ? 1 : 0,
                            place == 0 ? 0 : followers_[p.replicas.front()].of(at).replicas};
     };
     const auto chosen = choose_broker(std::views::iota(0, layout_.broker_count()), layout_.counts(p),

@@ -201,7 +201,7 @@ protocol::BrokerHeartbeatRequest BrokerLifecycle::heartbeat(Offset metadata_end)
   request.want_fence = !ready_;
   request.want_shut_down = state_ == BrokerState::kPendingControlledShutdown;
   request.offline_log_dirs = offline_dirs_;
-  request.cordoned_log_dirs.emplace();  // none
+  request.cordoned_log_dirs = cordoned_dirs_;
   return request;
 }
 

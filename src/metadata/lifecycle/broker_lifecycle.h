@@ -84,6 +84,7 @@ class BrokerLifecycle {
   void set_controller(Instant now, bool known);
   void begin_shutdown(Instant now);
   void set_offline_dirs(Instant now, std::vector<Uuid> offline);
+  void set_cordoned_dirs(std::vector<Uuid> cordoned) { cordoned_dirs_ = std::move(cordoned); }
   void restart_registration_timeout(Instant now) {
     if (state_ == BrokerState::kStarting) give_up_at_ = now + options_.registration_timeout;
   }
@@ -138,7 +139,7 @@ class BrokerLifecycle {
   Instant sent_at_;
   Offset reported_end_{0};  // of the metadata, in the last request
   std::optional<Instant> send_at_;
-  std::vector<Uuid> offline_dirs_;
+  std::vector<Uuid> offline_dirs_, cordoned_dirs_;
   std::vector<BrokerState> entered_;
 };
 

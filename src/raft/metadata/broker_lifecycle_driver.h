@@ -29,6 +29,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   void set_ready();       // the logs are loaded
   void begin_shutdown();  // kShuttingDown follows
   void set_offline_dirs(std::vector<Uuid> directories);
+  void set_cordoned_dirs(std::vector<Uuid> directories) { broker_.set_cordoned_dirs(std::move(directories)); }
   // Adds log ends to each heartbeat. It returns whether more are waiting for the next one.
   using LogEndSource = std::function<bool(protocol::BrokerHeartbeatRequest&)>;
   void set_log_end_source(LogEndSource source) { log_ends_ = std::move(source); }

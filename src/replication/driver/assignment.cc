@@ -358,6 +358,10 @@ void Assignment::move_replica(const std::string& topic, PartitionId partition, s
   if (p_.directories.failed(root)) return done(ErrorCode::kKafkaStorageError);
   const TopicImage* known = replicas_.has_image() ? replicas_.image().topic(topic) : nullptr;
   const bool exists = known && known->partition(partition);
+  // A request for the replica's own directory cancels its move.
+  const auto place = exists ? place_of({known->id, partition}) : std::nullopt;
+  if (p_.directories.is_cordoned(root) && !(place && place->root == root))
+    return done(ErrorCode::kInvalidReplicaAssignment);
   if (exists) {
     const TopicPartition id{known->id, partition};
     if (is_lost(id)) return done(ErrorCode::kKafkaStorageError);

@@ -78,7 +78,8 @@ std::optional<size_t> DataDirectories::root_of(const Uuid& directory_id) const {
 size_t DataDirectories::emptiest_root(std::span<const size_t> planned) const {
   size_t best = 0;
   const auto load = [&](size_t i) {
-    return std::tuple(roots_[i].failed, roots_[i].full, roots_[i].partitions + planned[i]);
+    return std::tuple(roots_[i].failed, roots_[i].full, roots_[i].cordoned,
+                      roots_[i].partitions + planned[i]);
   };
   for (size_t i = 1; i < roots_.size(); ++i)
     if (load(i) < load(best)) best = i;

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include <utility>
 #include "io/runtime.h"
 #include "log/log_directory.h"
 #include "replication/logs/crash_witness.h"
@@ -48,12 +49,16 @@ class DataDirectories {
   void set_id(size_t index, const Uuid& id) { roots_[index].id = id; }
   // The root that a directory id names; nullopt: none of ours.
   std::optional<size_t> root_of(const Uuid& directory_id) const;
-  // With the fewest partitions, of those that work and have space. `planned`: by root, so many more will come.
+  // With the fewest partitions, of those that work, have space and are not cordoned. `planned`: by root, so many more will come.
   size_t emptiest_root(std::span<const size_t> planned) const;
   // The root can't be used any more: what is asked of it from now on fails without touching it. False: it was known.
   bool fail_root(size_t index);
   bool failed(size_t index) const { return roots_[index].failed; }
   bool set_full(size_t index, bool full);  // true: that is a change
+  bool is_cordoned(size_t index) const { return roots_[index].cordoned; }
+  bool set_cordoned(size_t index, bool cordoned) {
+    return std::exchange(roots_[index].cordoned, cordoned) != cordoned;
+  }
   size_t missing() const { return missing_; }
   size_t offline() const;  // of log.dirs: those that failed, and the missing ones
   // Asked in `done` of a call that has failed: whether it may succeed later, as when the disk is full.
@@ -107,6 +112,7 @@ class DataDirectories {
         unfinished;  // names whose creation a shortage has stopped: something may be left of it
     bool failed = false;
     bool full = false;
+    bool cordoned = false;
   };
 
   template <class T>
