@@ -245,11 +245,19 @@ groups:
       - alert: MoldauConsumerGroupStalled
         expr: >-
           count by (job, consumergroup, topic)
-          (kafka_consumergroup_lag > 0 and changes(kafka_consumergroup_current_offset[5m]) == 0)
+          (kafka_consumergroup_lag > 0 unless changes(kafka_consumergroup_current_offset[5m]) > 0)
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.consumergroup }} has lag and commits nothing on {{ $value }} partitions of {{ $labels.topic }}."
+          runbook: "docs/operate/alerts.md#clients"
+
+      - alert: MoldauConsumerGroupOutOfRange
+        expr: moldau_consumergroup_odd_positions{position!="none"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.consumergroup }} has offsets outside the logs of {{ $value }} partitions of {{ $labels.topic }}: {{ $labels.position }}."
           runbook: "docs/operate/alerts.md#clients"
 
       # A group that replays old records has a high age too, but a falling one.

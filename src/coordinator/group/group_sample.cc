@@ -36,10 +36,18 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
     if (const auto* share = dynamic_cast<const share_group::ShareGroup*>(at->second.get()))
       group.share = share->state;
     const OffsetStore::Topics* topics = shard.offsets().of_group(at->first);
-    if (!topics || group.share) continue;
+    if (group.share) continue;
+    const std::vector<std::string> subscribed = at->second->list_subscriptions();
+    for (const std::string& name : subscribed)
+      if (!topics || !topics->contains(name)) group.topics.push_back({.name = name, .is_read_whole = true});
+    items += group.topics.size();
+    if (!topics) continue;
     for (const auto& [name, partitions] : *topics) {
       GroupSample::Topic& topic = group.topics.emplace_back();
       topic.name = name;
+      // A group without a protocol type never had members. Its clients choose their partitions themselves.
+      topic.is_read_whole =
+          subscribed.empty() ? !listing.protocol_type.empty() : at->second->is_subscribed_to(name);
       topic.offsets.reserve(partitions.size());
       for (const auto& [partition, committed] : partitions.all()) {
         if (!committed.topic_id.is_zero()) topic.id = committed.topic_id;

@@ -18,13 +18,16 @@ struct StatePartitions;
 struct GroupSample {
   struct Committed {
     PartitionId partition;
-    Offset offset;         // a share group's start offset; negative if that could not be read
-    int32_t finished = 0;  // a share group's finished records from that offset on; negative: unknown
+    Offset offset;  // where reading goes on; negative if a share group's start offset could not be read
+    int32_t finished = 0;      // a share group's finished records from that offset on; negative: unknown
+    bool has_position = true;  // false: the group is to read the partition, but has no offset there
+    int64_t missed = 0;        // by so much the log's start is beyond the group's own offset
   };
   struct Topic {
     std::string name;
-    Uuid id;  // zero if no record has it
-    std::vector<Committed> offsets;
+    Uuid id;                         // zero if no record has it
+    std::vector<Committed> offsets;  // by partition
+    bool is_read_whole = false;      // also in the partitions without an offset
   };
   struct Streams {
     std::string_view state;  // a string literal

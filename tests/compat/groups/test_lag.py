@@ -59,7 +59,7 @@ def test_groups_are_listed_by_lag_or_age_across_brokers(context: Context) -> Non
     create_on(first, "t", [1], [2])
     append(first, "t", batch([b"x"] * 100, hours_ago(1)))
     append(second, "t", batch([b"x"] * 3, hours_ago(9), times=[0, 4 * HOUR_MS, 7 * HOUR_MS], gzip=True), 1)
-    commit_offsets(first, ahead=[500, 3], many=[0, 3], old=[99, 1], young=[100, 2])
+    commit_offsets(first, ahead=[100, 3], many=[0, 3], old=[99, 1], young=[100, 2])
     assert hours_behind(first) == {"ahead": None, "many": 1, "old": 5, "young": 2}
 
     assert [(row["group"], row["lag"]) for row in moldau_json(first, "group list --sort lag")] == [
@@ -98,9 +98,9 @@ def test_markers_and_aborted_records_are_not_unread(node) -> None:
     send(5)  # 7
     producer.end(commit=False)
     commit_offsets(node, start=[0], marker=[1], inside=[3], last=[6])
-    wait_until(lambda: moldau_json(node, "group describe last")[0]["lag"] == 3, 30, "the last marker")
+    wait_until(lambda: moldau_json(node, "group describe last")[0]["offsets"][0]["end_offset"] == 9, 30, "the last marker")
     assert hours_behind(node) == {"start": 9, "marker": 6, "inside": 6, "last": None}
-    assert moldau_json(node, "group describe last")[0]["summary"].startswith("nothing to read")
+    assert moldau_json(node, "group describe last")[0]["summary"].startswith("no lag")
 
     send(4)  # the open transaction holds the group back
     assert hours_behind(node)["last"] == 4

@@ -181,6 +181,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="MoldauConsumerGroupStalled",job="c"}', value: 1}
 
+  - name: one group has never committed, one has missed records
+    interval: 1m
+    input_series:
+      - {series: 'kafka_consumergroup_lag{job="c",instance="a",consumergroup="stuck",topic="t",partition="0"}', values: 9x40}
+      - {series: 'moldau_consumergroup_odd_positions{job="c",instance="a",consumergroup="stuck",topic="t",position="none"}', values: 1x40}
+      - {series: 'moldau_consumergroup_odd_positions{job="c",instance="a",consumergroup="late",topic="t",position="before_start"}', values: 1x40}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauConsumerGroupStalled",job="c"}', value: 1}
+          - {labels: '{alertname="MoldauConsumerGroupOutOfRange",job="c",instance="a"}', value: 1}
+
   - name: one group keeps up, one replays, one falls behind
     interval: 1m
     input_series:

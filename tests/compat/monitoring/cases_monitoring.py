@@ -33,6 +33,7 @@ def used_cluster(context):
     moldau_json(cluster, "topic create tiered --config remote.storage.enable=true")
     moldau_json(cluster, "produce t", input=b"a\nb\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
+    moldau_json(cluster, "topic trim t --before end")
     fill(cluster.brokers[1], [1], "damaged")
     damage_at(cluster.brokers[1], 5, "damaged")
     moldau_json(cluster, "storage scrub damaged --node 1", code=1)

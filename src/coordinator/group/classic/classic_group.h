@@ -93,6 +93,10 @@ class ClassicGroup final : public Group {
   Result<CommitPermit> permit_commit(const Committer& committer) const override;
   ErrorCode check_offset_delete() const override;
   bool is_subscribed_to(std::string_view topic) const override;
+  std::vector<std::string> list_subscriptions() const override {
+    if (!subscribed_) return {};
+    return {subscribed_->begin(), subscribed_->end()};
+  }
   std::optional<WallMs> unchanged_since(WallMs now) const override;
 
   GroupState state() const { return state_; }

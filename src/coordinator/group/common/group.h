@@ -57,6 +57,7 @@ class Group {
   virtual ErrorCode check_offset_delete() const { return ErrorCode::kNone; }
   // The offsets of such a topic neither expire nor can be deleted.
   virtual bool is_subscribed_to(std::string_view topic) const = 0;
+  virtual std::vector<std::string> list_subscriptions() const { return {}; }  // as far as they are known
   // Since when the subscriptions have not changed. Nullopt if they are unknown: then no offset expires.
   virtual std::optional<WallMs> unchanged_since(WallMs now) const = 0;
   // For a group that lacks that time: a record that stores `now`. The check of the retention writes it.

@@ -61,6 +61,11 @@ class ConsumerGroup final : public Group {
   Result<CommitPermit> permit_commit(const Committer& committer) const override;
   ErrorCode check_offset_fetch(std::optional<std::string_view> member_id, int32_t epoch) const override;
   bool is_subscribed_to(std::string_view topic) const override { return topics_.of(topic) > 0; }
+  std::vector<std::string> list_subscriptions() const override {
+    std::vector<std::string> names;
+    topics_.all().for_each([&](const std::string& name, int32_t /*members*/) { names.push_back(name); });
+    return names;
+  }
   std::optional<WallMs> unchanged_since(WallMs now) const override;
   std::optional<CoordinatorRecord> unchanged_since_record(WallMs now) const override;
 

@@ -15,12 +15,13 @@ Duration leaders_share(Duration timeout) {
 }
 
 void add_lagging(const GroupSample::Topic& topic, const HighWatermarks& ends, const ClusterImage& image,
-                 PositionsByLeader& positions) {
+                 int64_t max_lag, PositionsByLeader& positions) {
   for (const GroupSample::Committed& committed : topic.offsets) {
     const TopicPartition id{topic.id, committed.partition};
     const auto end = ends.find(id);
     const PartitionRegistration* partition = image.partition(id);
-    if (partition && end != ends.end() && committed.offset < end->second)
+    if (partition && end != ends.end() && committed.offset < end->second &&
+        end->second.value - committed.offset.value <= max_lag)
       positions[partition->leader].push_back({id, committed.offset});
   }
 }
@@ -28,11 +29,12 @@ void add_lagging(const GroupSample::Topic& topic, const HighWatermarks& ends, co
 }  // namespace
 
 PositionsByLeader lagging_positions(const std::vector<GroupSample>& groups, const HighWatermarks& ends,
-                                    const ClusterImage& image) {
+                                    const ClusterImage& image, int64_t max_lag) {
   PositionsByLeader positions;
   for (const GroupSample& group : groups)
     if (!group.share)
-      for (const GroupSample::Topic& topic : group.topics) add_lagging(topic, ends, image, positions);
+      for (const GroupSample::Topic& topic : group.topics)
+        add_lagging(topic, ends, image, max_lag, positions);
   std::erase_if(positions, [&](const auto& entry) { return !runs_moldau(image, entry.first); });
   for (auto& [leader, led] : positions) {
     std::ranges::sort(led);

@@ -18,7 +18,7 @@ using PositionsByLeader = std::map<BrokerId, std::vector<ports::ConsumerPosition
 // The distinct committed offsets that are below their high watermarks. It leaves out share groups, whose leaders report the age,
 // and leaders that run Apache Kafka.
 PositionsByLeader lagging_positions(const std::vector<GroupSample>& groups, const HighWatermarks& ends,
-                                    const ClusterImage& image);
+                                    const ClusterImage& image, int64_t max_lag);
 
 class AgeLookup {
  public:

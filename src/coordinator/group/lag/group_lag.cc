@@ -13,22 +13,21 @@
 namespace moldau {
 namespace {
 
-// Calls visit(partition, start) for each known start offset of a share group.
+// Calls visit(partition, start) for each known position.
 template <class Visit>
-void each_share_start(std::vector<GroupSample>& groups, Visit visit) {
+void each_position(std::vector<GroupSample>& groups, Visit visit) {
   for (GroupSample& group : groups) {
-    if (!group.share) continue;
     for (GroupSample::Topic& topic : group.topics)
       for (GroupSample::Committed& start : topic.offsets)
         if (start.offset.value >= 0) visit(TopicPartition{topic.id, start.partition}, start);
   }
 }
 
-// For the partitions in which a share group lags. `image` has them all.
+// For the partitions in which a group lags. `image` has them all.
 QueriesByLeader log_start_queries(std::vector<GroupSample>& groups, const HighWatermarks& ends,
                                   const ClusterImage& image) {
   std::set<TopicPartition> lagging;
-  each_share_start(groups, [&](const TopicPartition& id, const GroupSample::Committed& start) {
+  each_position(groups, [&](const TopicPartition& id, const GroupSample::Committed& start) {
     if (const auto end = ends.find(id); end != ends.end() && start.offset < end->second) lagging.insert(id);
   });
   QueriesByLeader queries;
@@ -41,13 +40,14 @@ QueriesByLeader log_start_queries(std::vector<GroupSample>& groups, const HighWa
   return queries;
 }
 
-// The stored start offset follows retention only with the next fetch. The summary does not say which records are finished, so
+// A stored offset follows retention only with the next fetch. A share group's summary does not say which records are finished, so
 // this takes them for deleted ones: the lag is never too low.
 void skip_deleted_records(std::vector<GroupSample>& groups, const HighWatermarks& log_starts) {
-  each_share_start(groups, [&](const TopicPartition& id, GroupSample::Committed& start) {
+  each_position(groups, [&](const TopicPartition& id, GroupSample::Committed& start) {
     const auto first = log_starts.find(id);
     if (first == log_starts.end() || first->second <= start.offset) return;
     const int64_t deleted = first->second.value - std::exchange(start.offset, first->second).value;
+    start.missed = deleted;
     if (start.finished > 0)
       start.finished = static_cast<int32_t>(std::max<int64_t>(start.finished - deleted, 0));
   });
@@ -147,7 +147,9 @@ void GroupLag::drop_deleted_topics(HighWatermarks high_watermarks) {
 }
 
 void GroupLag::read_ages(Collected result) {
-  if (collection_->detail != Detail::kAges) return finish(std::move(result));
+  // The plots need ages only to tell a few transaction markers from records.
+  constexpr int64_t kMaxMarkers = 8;
+  const int64_t max_lag = collection_->detail == Detail::kAges ? INT64_MAX : kMaxMarkers;
   const auto collected = std::make_shared<Collected>(std::move(result));
   const auto image = groups_.image();
   const auto on_ages = [this, collected](AgesByPosition ages) {
@@ -156,7 +158,9 @@ void GroupLag::read_ages(Collected result) {
   };
   runtime_.pool().call(
       home_,
-      [collected, image] { return lagging_positions(collected->groups, collected->high_watermarks, *image); },
+      [collected, image, max_lag] {
+        return lagging_positions(collected->groups, collected->high_watermarks, *image, max_lag);
+      },
       collection_->lifetime.guard([this, image, on_ages](PositionsByLeader positions) {
         collection_->ages.emplace(AgeLookup::Parts{lookup_parts_, unread_ages_, image}, std::move(positions),
                                   kStepTimeout, on_ages);

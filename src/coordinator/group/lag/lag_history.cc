@@ -8,14 +8,12 @@
 namespace moldau {
 namespace {
 
-float lag_in_topic(const GroupSample::Topic& topic, const HighWatermarks& ends) {
+float lag_in_topic(const GroupSample::Topic& topic, const HighWatermarks& ends, const AgesByPosition& ages) {
   double sum = 0;
   for (const GroupSample::Committed& committed : topic.offsets) {
-    const auto end = ends.find(TopicPartition{topic.id, committed.partition});
-    if (end == ends.end() || committed.finished < 0) return std::numeric_limits<float>::quiet_NaN();
-    if (committed.offset.value >= 0)
-      sum +=
-          std::max(static_cast<double>(end->second.value - committed.offset.value) - committed.finished, 0.0);
+    const auto lag = partition_lag(topic, committed, ends, ages);
+    if (!lag) return std::numeric_limits<float>::quiet_NaN();
+    sum += static_cast<double>(*lag);
   }
   return static_cast<float>(sum);
 }
@@ -30,19 +28,20 @@ size_t LagHistory::bytes_for(const GroupSample& group) {
   return bytes;
 }
 
-LagHistory::Series LagHistory::continued(const GroupSample& group, const HighWatermarks& ends) const {
+LagHistory::Series LagHistory::continued(const GroupSample& group, const HighWatermarks& ends,
+                                         const AgesByPosition& ages) const {
   const auto known = groups_.find(group.id);
   Series before = known == groups_.end() ? Series{samples_, {}} : known->second;
   Series series{before.first_sample, {}};
   for (const GroupSample::Topic& topic : group.topics) {
     Lags& lags = series.topics[topic.name] = before.topics[topic.name];
-    lags[samples_ % kSamples] = lag_in_topic(topic, ends);
+    lags[samples_ % kSamples] = lag_in_topic(topic, ends, ages);
   }
   return series;
 }
 
-LagHistory LagHistory::with_sample(Instant at, std::vector<GroupSample> groups,
-                                   const HighWatermarks& ends) const {
+LagHistory LagHistory::with_sample(Instant at, std::vector<GroupSample> groups, const HighWatermarks& ends,
+                                   const AgesByPosition& ages) const {
   LagHistory next;
   next.samples_ = samples_ + 1;
   next.times_ = times_;
@@ -55,7 +54,7 @@ LagHistory LagHistory::with_sample(Instant at, std::vector<GroupSample> groups,
     const size_t bytes = bytes_for(group);
     if (group.topics.empty() || bytes > free_bytes) continue;
     free_bytes -= bytes;
-    next.groups_.emplace(group.id, continued(group, ends));
+    next.groups_.emplace(group.id, continued(group, ends, ages));
   }
   return next;
 }

@@ -14,6 +14,7 @@
 
 #include "coordinator/group/driver/high_watermark_lookup.h"
 #include "coordinator/group/group_sample.h"
+#include "coordinator/group/lag/partition_lag.h"
 
 namespace moldau {
 
@@ -27,7 +28,8 @@ class LagHistory {
     std::optional<double> lag;  // none: a leader did not respond
   };
 
-  LagHistory with_sample(Instant at, std::vector<GroupSample> groups, const HighWatermarks& ends) const;
+  LagHistory with_sample(Instant at, std::vector<GroupSample> groups, const HighWatermarks& ends,
+                         const AgesByPosition& ages = {}) const;
   // Oldest first. Empty if no topic of the group is visible.
   std::vector<Point> of(std::string_view group,
                         const std::function<bool(std::string_view topic)>& is_visible) const;
@@ -40,7 +42,7 @@ class LagHistory {
   };
 
   static size_t bytes_for(const GroupSample& group);
-  Series continued(const GroupSample& group, const HighWatermarks& ends) const;
+  Series continued(const GroupSample& group, const HighWatermarks& ends, const AgesByPosition& ages) const;
 
   size_t samples_ = 0;
   std::array<Instant, kSamples> times_{};

@@ -23,7 +23,7 @@ void LagRecorder::add(GroupLag::Collected sample) {
       home,
       [before = history_, now = home.clock().now(), sample = std::move(sample)]() mutable {
         return std::make_shared<const LagHistory>(
-            before->with_sample(now, std::move(sample.groups), sample.high_watermarks));
+            before->with_sample(now, std::move(sample.groups), sample.high_watermarks, sample.ages));
       },
       lifetime_.guard([this](std::shared_ptr<const LagHistory> history) {
         history_ = std::move(history);

@@ -9,6 +9,7 @@
 
 #include "base/escape.h"
 #include "base/metrics/prometheus_text.h"
+#include "coordinator/group/lag/partition_lag.h"
 #include "coordinator/group/share/share_group.h"
 
 namespace moldau {
@@ -76,16 +77,22 @@ int64_t fit_rows(std::vector<GroupRow>& rows, size_t max_bytes) {
   return static_cast<int64_t>(omitted);
 }
 
+enum class Shown : uint8_t { kAll, kPositions };
+
 // Writes the family `name` by partition and `name`_sum by topic. Returns the number of series whose value is unknown.
 template <class FigureOf>
 int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, const std::string& name,
-                      const std::string& help, FigureOf figure_of) {
+                      const std::string& help, Shown shown, FigureOf figure_of) {
+  const auto is_left_out = [shown](const GroupSample::Committed& at) {
+    return shown == Shown::kPositions && !at.has_position;
+  };
   int64_t unknown = 0;
   out.family(name, "gauge", help);
   for (const GroupRow& row : rows) {
     if (!row.with_partitions) continue;
     for (const GroupSample::Topic& topic : row.group->topics) {
       for (const GroupSample::Committed& committed : topic.offsets) {
+        if (is_left_out(committed)) continue;
         if (const Figure figure = figure_of(topic, committed))
           out.sample()
               .label(row.label_name(), row.label)
@@ -101,9 +108,10 @@ int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, co
   for (const GroupRow& row : rows) {
     if (!row.with_sums) continue;
     for (const GroupSample::Topic& topic : row.group->topics) {
+      if (std::ranges::all_of(topic.offsets, is_left_out)) continue;
       int64_t sum = 0;
       const bool known = std::ranges::all_of(topic.offsets, [&](const GroupSample::Committed& committed) {
-        const Figure figure = figure_of(topic, committed);
+        const Figure figure = is_left_out(committed) ? 0 : figure_of(topic, committed);
         return figure && !__builtin_add_overflow(sum, *figure, &sum);  // a client may commit any number
       });
       if (known)
@@ -120,7 +128,7 @@ Figure oldest_unread_ms(const GroupSample::Topic& topic, const HighWatermarks& e
   int64_t oldest = 0;
   for (const GroupSample::Committed& committed : topic.offsets) {
     const TopicPartition id{topic.id, committed.partition};
-    if (const auto end = ends.find(id); end != ends.end() && committed.offset >= end->second) continue;
+    if (const auto end = ends.find(id); end != ends.end() && committed.offset == end->second) continue;
     const auto age = ages.find({id, committed.offset});
     if (age == ages.end()) return std::nullopt;
     oldest = std::max(oldest, age->second);
@@ -149,6 +157,44 @@ int64_t write_ages(PrometheusText& out, const std::vector<GroupRow>& rows, const
   return unknown;
 }
 
+// Only the series that are not 0.
+void write_odd_positions(PrometheusText& out, const std::vector<GroupRow>& rows, const HighWatermarks& ends) {
+  out.family("moldau_consumergroup_odd_positions", "gauge",
+             "Partitions in which a consumer group has no offset, or one outside the log");
+  for (const GroupRow& row : rows) {
+    if (!row.with_sums) continue;
+    for (const GroupSample::Topic& topic : row.group->topics) {
+      std::map<std::string_view, int64_t> counts;
+      for (const GroupSample::Committed& at : topic.offsets) {
+        const auto end = ends.find(TopicPartition{topic.id, at.partition});
+        if (!at.has_position)
+          ++counts["none"];
+        else if (at.missed > 0)
+          ++counts["before_start"];
+        else if (end != ends.end() && at.offset > end->second)
+          ++counts["beyond_end"];
+      }
+      for (const auto& [position, count] : counts)
+        out.sample()
+            .label(row.label_name(), row.label)
+            .label("position", position)
+            .label("topic", topic.name)
+            .value(count);
+    }
+  }
+}
+
+void add_partitions_without_offset(GroupSample::Topic& topic, const TopicImage& known) {
+  std::vector<GroupSample::Committed> all;
+  auto next = topic.offsets.begin();
+  for (PartitionId index(0); known.partition(index); ++index.value) {
+    while (next != topic.offsets.end() && next->partition < index) ++next;
+    const bool is_committed = next != topic.offsets.end() && next->partition == index;
+    all.push_back(is_committed ? *next : GroupSample::Committed{index, Offset(0), 0, false});
+  }
+  topic.offsets = std::move(all);
+}
+
 void write_share_groups(PrometheusText& out, std::vector<GroupRow> rows, const HighWatermarks& ends,
                         size_t max_bytes) {
   if (rows.empty()) return;
@@ -166,16 +212,12 @@ void write_share_groups(PrometheusText& out, std::vector<GroupRow> rows, const H
               [](const auto& group) { return std::ssize(group.share->deleting); });
   int64_t unknown =
       write_figures(out, rows, "moldau_share_start_offset", "First unfinished offset of a share group",
-                    [](const auto& /*topic*/, const GroupSample::Committed& start) {
+                    Shown::kPositions, [](const auto& /*topic*/, const GroupSample::Committed& start) {
                       return start.offset.value < 0 ? Figure() : start.offset.value;
                     });
   unknown += write_figures(
-      out, rows, "moldau_share_lag", "Unfinished offsets below the high watermark",
-      [&](const GroupSample::Topic& topic, const GroupSample::Committed& start) -> Figure {
-        const auto end = ends.find(TopicPartition{topic.id, start.partition});
-        if (end == ends.end() || start.finished < 0) return std::nullopt;
-        return std::max<int64_t>(end->second.value - start.offset.value, start.finished) - start.finished;
-      });
+      out, rows, "moldau_share_lag", "Unfinished offsets below the high watermark", Shown::kAll,
+      [&](const auto& topic, const auto& start) { return partition_lag(topic, start, ends, {}); });
   out.family("moldau_share_omitted_lag_series", "gauge", "Share group series that this scrape leaves out");
   out.sample().label("reason", "size_limit").value(too_large);
   out.sample().label("reason", "unknown_value").value(unknown);
@@ -199,12 +241,17 @@ void add_share_offsets(std::vector<GroupSample>& groups,
     for (const TopicPartition& id : group.share->initialized) {
       const ShareStateCalls::Summary& summary = *next++;
       const TopicImage* topic = image.topic(id.topic_id);
-      // The first fetch chooses the start offset.
-      if (!topic || (summary.error == ErrorCode::kNone && summary.start_offset.value < 0)) continue;
+      // The first fetch chooses the start offset, by default at the end.
+      const bool is_new = summary.error == ErrorCode::kNone && summary.start_offset.value < 0;
+      const std::string* reset =
+          is_new ? image.config(ConfigType::kGroup, group.id, "share.auto.offset.reset") : nullptr;
+      if (!topic || (is_new && (!reset || *reset == "latest"))) continue;
       if (group.topics.empty() || group.topics.back().id != topic->id)
         group.topics.push_back({topic->name, topic->id, {}});
       group.topics.back().offsets.push_back(
-          {id.partition, summary.start_offset, summary.delivery_complete_count});
+          reset
+              ? GroupSample::Committed{id.partition, Offset(0), *reset == "earliest" ? 0 : -1, false}
+              : GroupSample::Committed{id.partition, summary.start_offset, summary.delivery_complete_count});
     }
   }
 }
@@ -226,6 +273,7 @@ QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const Clust
     for (GroupSample::Topic& topic : group.topics) {
       const TopicImage* known = topic.id.is_zero() ? image.topic(topic.name) : image.topic(topic.id);
       if (known) topic.id = known->id;
+      if (known && topic.is_read_whole) add_partitions_without_offset(topic, *known);
       std::erase_if(topic.offsets, [&](const GroupSample::Committed& committed) {
         return !known || !add(*known, committed.partition);
       });
@@ -258,19 +306,16 @@ std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermark
   out.family("kafka_consumergroup_members", "gauge", "Members of a consumer group");
   for (const GroupRow& row : rows)
     if (row.with_sums) out.sample().label(row.label_name(), row.label).value(row.group->members);
-  int64_t unknown =
-      write_figures(out, rows, "kafka_consumergroup_current_offset", "Committed offset of a consumer group",
-                    [](const GroupSample::Topic& /*topic*/, const GroupSample::Committed& committed) {
-                      return Figure(committed.offset.value);
-                    });
-  unknown +=
-      write_figures(out, rows, "kafka_consumergroup_lag", "High watermark minus the committed offset",
-                    [&](const GroupSample::Topic& topic, const GroupSample::Committed& committed) -> Figure {
-                      const auto end = high_watermarks.find(TopicPartition{topic.id, committed.partition});
-                      if (end == high_watermarks.end()) return std::nullopt;
-                      return end->second.value - committed.offset.value;
-                    });
+  int64_t unknown = write_figures(
+      out, rows, "kafka_consumergroup_current_offset", "Committed offset of a consumer group",
+      Shown::kPositions, [](const GroupSample::Topic& /*topic*/, const GroupSample::Committed& committed) {
+        return Figure(committed.offset.value - committed.missed);
+      });
+  unknown += write_figures(
+      out, rows, "kafka_consumergroup_lag", "Offsets that a consumer group has yet to read", Shown::kAll,
+      [&](const auto& topic, const auto& at) { return partition_lag(topic, at, high_watermarks, ages); });
   unknown += write_ages(out, rows, high_watermarks, ages);
+  write_odd_positions(out, rows, high_watermarks);
   out.family("moldau_consumergroup_omitted_series", "gauge",
              "Consumer group series that this scrape leaves out");
   out.sample().label("reason", "size_limit").value(too_large);

@@ -66,6 +66,14 @@ class StreamsGroup final : public Group {
   bool is_subscribed_to(std::string_view topic) const override {
     return size() > 0 && topology_ && topology_->reader_of(topic);
   }
+  std::vector<std::string> list_subscriptions() const override {
+    std::vector<std::string> names;
+    if (!topology_) return names;
+    topology_->required_topics().for_each([&](const std::string& name, int32_t /*count*/) {
+      if (is_subscribed_to(name)) names.push_back(name);
+    });
+    return names;
+  }
   std::optional<WallMs> unchanged_since(WallMs now) const override {
     return has_assignment_time() ? assigned_at_ : now;
   }
