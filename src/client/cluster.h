@@ -28,6 +28,8 @@ struct ClusterOptions {
   std::function<void(std::string_view awaited)> on_wait;  // optional; gets the words after "waiting for"
 };
 
+using Warn = std::function<void(const std::string&)>;  // gets a line for the user
+
 struct Broker {
   BrokerId id;
   io::Endpoint address;

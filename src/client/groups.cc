@@ -110,7 +110,8 @@ Result<GroupInfo> read_group(const protocol::DescribeGroupsResponse::DescribedGr
   if (group.error_code != 0)
     return std::unexpected(
         answer_error(fmt::format("group {}", name), group.error_code, group.error_message));
-  GroupInfo out{name, "classic", std::string(group.group_state), std::string(group.protocol_data), {}, {}};
+  GroupInfo out{name, "classic", std::string(group.group_state), std::string(group.protocol_data),
+                {},   {},        !group.protocol_type.empty()};
   for (const auto& from : group.members) {
     out.members.push_back({std::string(from.member_id), std::string(from.client_id),
                            std::string(from.client_host), text(from.group_instance_id),
@@ -248,12 +249,6 @@ Result<GroupOffsets> group_offsets(Cluster& cluster, const GroupInfo& group) {
   return GroupOffsets{std::move(committed)};
 }
 
-std::optional<int64_t> GroupOffsets::lag(const TopicPartitionName& name, std::optional<int64_t> end) const {
-  if (const auto reported = share_lags.find(name); reported != share_lags.end()) return reported->second;
-  const auto at = committed.find(name);
-  return at == committed.end() ? std::nullopt : consumer_lag(at->second, end);
-}
-
 std::set<TopicPartitionName> GroupOffsets::partitions() const {
   std::set<TopicPartitionName> names;
   for (const auto& [name, offset] : committed) names.insert(names.end(), name);
@@ -285,9 +280,15 @@ std::map<TopicPartitionName, GroupPartition> partitions_of_group(const GroupInfo
   return all;
 }
 
-std::optional<int64_t> consumer_lag(std::optional<int64_t> committed, std::optional<int64_t> end) {
-  if (!committed || !end) return std::nullopt;
-  return *end > *committed ? *end - *committed : 0;
+std::set<std::string> topics_read_whole(const GroupInfo& group, const GroupOffsets& offsets) {
+  std::set<std::string> topics;
+  if (group.is_share() || !group.subscribes)
+    return topics;  // a share group's coordinator lists its partitions
+  for (const GroupMember& member : group.members)
+    for (const auto& entry : member.assignment) topics.insert(entry.first);
+  if (topics.empty())
+    for (const auto& entry : offsets.committed) topics.insert(topics.end(), entry.first.topic);
+  return topics;
 }
 
 protocol::OffsetCommitRequest commit_request(const std::string& group,

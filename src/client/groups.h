@@ -9,6 +9,7 @@
 #include "client/cluster.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/describe_groups.h"
+#include "protocol/messages/offset_fetch.h"
 #include "protocol/messages/share_group_describe.h"
 #include "protocol/messages/streams_group_describe.h"
 
@@ -16,8 +17,6 @@ namespace moldau::protocol {
 struct ListGroupsResponse;
 struct OffsetCommitRequest;
 struct OffsetCommitResponse;
-struct OffsetFetchRequest;
-struct OffsetFetchResponse;
 }  // namespace moldau::protocol
 
 namespace moldau::client {
@@ -39,6 +38,7 @@ struct GroupInfo {
   std::string name, type, state, assignor;
   BrokerId coordinator = kNoBroker;
   std::vector<GroupMember> members;
+  bool subscribes = true;  // false: it never had members, so its clients choose their partitions themselves
 
   bool is_share() const { return type == "share"; }
   bool is_active() const { return !members.empty() || (state != "Empty" && state != "Dead"); }
@@ -108,7 +108,6 @@ struct GroupOffsets {
   std::map<TopicPartitionName, std::optional<int64_t>> share_lags;
   std::map<TopicPartitionName, Error> errors;  // share partitions whose state could not be read
 
-  std::optional<int64_t> lag(const TopicPartitionName& name, std::optional<int64_t> end) const;
   std::set<TopicPartitionName> partitions() const;
   // A reset must not mistake an unreadable offset for a missing one.
   Status check_known(std::span<const TopicPartitionName> names) const;
@@ -123,8 +122,9 @@ struct GroupPartition {
 };
 std::map<TopicPartitionName, GroupPartition> partitions_of_group(const GroupInfo& group,
                                                                  const GroupOffsets& offsets);
-// Never negative, although a group can commit an offset beyond the end.
-std::optional<int64_t> consumer_lag(std::optional<int64_t> committed, std::optional<int64_t> end);
+// The topics of which the group is to read every partition, also those without an offset: the members', or while they have none,
+// those of its offsets.
+std::set<std::string> topics_read_whole(const GroupInfo& group, const GroupOffsets& offsets);
 
 // As nobody's member: the group has to be empty. One error a partition at most, in the order of the map.
 Status commit_offsets(Cluster& cluster, const std::string& group,

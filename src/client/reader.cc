@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "client/aborted_filter.h"
 #include "protocol/messages/fetch.h"
@@ -117,9 +118,24 @@ Status Reader::take(const protocol::FetchResponse& response, const Each& each,
       else
         TRY(take_partition(name, data, each));
       if (stopped_) return {};
+      if (options_.read_committed && data.error_code == 0) watch_transaction(name, data, warn);
     }
   }
   return {};
+}
+
+void Reader::watch_transaction(const TopicPartitionName& name, const Data& data,
+                               const std::function<void(const std::string&)>& warn) {
+  const int64_t stable = data.last_stable_offset;
+  const auto position = positions_.find(name);
+  if (stable >= data.high_watermark || position == positions_.end() || position->second.next < stable) return;
+  const Instant now = cluster_.wire().now();
+  auto& [offset, report_at] = held_.try_emplace(name, -1, now).first->second;
+  if (std::exchange(offset, stable) != stable) report_at = now + kNoticeableWait;
+  if (now < report_at) return;
+  report_at = Instant::max();
+  warn(fmt::format("{}-{}: reading waits at offset {} of {}, because a transaction is open there", name.topic,
+                   name.partition, stable, data.high_watermark));
 }
 
 Status Reader::take_error(const TopicPartitionName& name, ErrorCode error,

@@ -46,6 +46,8 @@ class Reader {
   Status take(const protocol::FetchResponse& response, const Each& each,
               const std::function<void(const std::string&)>& warn);
   Status take_partition(const TopicPartitionName& name, const Data& data, const Each& each);
+  void watch_transaction(const TopicPartitionName& name, const Data& data,
+                         const std::function<void(const std::string&)>& warn);
   Status take_error(const TopicPartitionName& name, ErrorCode error,
                     const std::function<void(const std::string&)>& warn);
 
@@ -54,6 +56,8 @@ class Reader {
   std::map<TopicPartitionName, Position> positions_;
   std::map<TopicPartitionName, int64_t> stopped_at_;  // the partitions that have left positions_
   std::map<TopicPartitionName, BrokerId> leaders_;
+  // Where an open transaction holds a partition up, and when that is to be reported.
+  std::map<TopicPartitionName, std::pair<int64_t, Instant>> held_;
   std::optional<ErrorCode> passes_;  // the last round met this, and nothing else
   std::optional<Retry> retry_;       // while rounds fail
   Instant had_all_leaders_at_ = cluster_.wire().now();

@@ -67,6 +67,7 @@ Result<RecordToSend> read_record_object(const json::Value& object) {
   if (out.timestamp.value_or(0) < -1)
     return invalid_request("timestamp must be 0 or greater, or -1 for none");
   TRY_ASSIGN(out.partition, read_number<int32_t>(object, "partition"));
+  out.source_topic = json::as_string(json::find(&object, "topic"));
   const json::Value* headers = json::find(&object, "headers");
   if (!headers) return out;
   if (!headers->is_array()) return invalid_request("headers must be an array of {\"key\":…,\"value\":…}");

@@ -32,9 +32,10 @@ struct RecordToSend {
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
   std::optional<WallMs> timestamp;
   std::optional<int32_t> partition;
+  std::optional<std::string> source_topic;  // that it was read from
 };
 
-// topic and offset are read over. Error: INVALID_REQUEST with what is wrong.
+// The offset is read over. Error: INVALID_REQUEST with what is wrong.
 Result<RecordToSend> read_record_object(const boost::json::value& object);
 
 // The partition that Kafka's own clients choose for a key.

@@ -46,10 +46,10 @@ Status Sender::begin() {
   }
 }
 
-int32_t Sender::choose_partition(const RecordToSend& record) const {
-  const auto count = static_cast<int32_t>(topic_.partitions.size());
-  if (record.key) return partition_of_key(*record.key, count);
-  return static_cast<int32_t>(round_ % static_cast<size_t>(count));
+int32_t Sender::choose_partition(const RecordToSend& record) {
+  if (!record.key) return static_cast<int32_t>(round_ % topic_.partitions.size());
+  if (!partitioner_) partitioner_ = &find_partitioner(cluster_, topic_);
+  return partitioner_->partition_of(*record.key, partition_count());
 }
 
 void Sender::add(const RecordToSend& record, int32_t partition, WallMs now) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "client/partitioners.h"
 #include "client/record_text.h"
 #include "client/topics.h"
 #include "record/batch_builder.h"
@@ -29,7 +30,9 @@ class Sender {
 
   Status begin();  // gets a producer id
   // Where a record without partition goes: by its key, else to the same as the others of this round.
-  int32_t choose_partition(const RecordToSend& record) const;
+  int32_t choose_partition(const RecordToSend& record);
+  const Partitioner* partitioner() const { return partitioner_; }  // null until a key has needed one
+  int32_t partition_count() const { return static_cast<int32_t>(topic_.partitions.size()); }
   bool has_partition(int32_t index) const { return topic_.partition(index) != nullptr; }
   void add(const RecordToSend& record, int32_t partition, WallMs now);
   size_t bytes() const { return bytes_; }  // of what waits
@@ -53,6 +56,7 @@ class Sender {
   Cluster& cluster_;
   TopicInfo topic_;
   SenderOptions options_;
+  const Partitioner* partitioner_ = nullptr;
   ProducerId producer_id_ = kNoProducerId;
   ProducerEpoch producer_epoch_ = kNoProducerEpoch;
   std::map<int32_t, int32_t> next_sequence_;

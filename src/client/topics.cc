@@ -158,9 +158,9 @@ class OffsetSearch {
     std::erase_if(open_, [this](const auto& entry) { return !passes(found_[entry.second].error); });
     return {};
   }
-  Status only_round(std::set<BrokerId>& unresponsive) {
-    TRY_ASSIGN(const auto topics, named_topics(cluster_, names()));
-    std::vector<OffsetAsk> asks = assign(topics);
+  Status only_round(std::set<BrokerId>& unresponsive, const std::vector<TopicInfo>* known) {
+    TRY_ASSIGN(const auto topics, known ? std::vector<TopicInfo>() : named_topics(cluster_, names()));
+    std::vector<OffsetAsk> asks = assign(known ? *known : topics);
     std::erase_if(asks, [&](const OffsetAsk& ask) { return unresponsive.contains(ask.broker); });
     const auto answers = cluster_.ask_each(std::span<const OffsetAsk>(asks),
                                            protocol::ListOffsetsRequest::kVersions, cluster_.short_timeout());
@@ -278,9 +278,10 @@ Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::spa
 }
 
 Result<std::vector<FoundOffset>> find_offsets_once(Cluster& cluster, std::span<const OffsetQuery> queries,
-                                                   std::set<BrokerId>& unresponsive) {
+                                                   std::set<BrokerId>& unresponsive,
+                                                   const std::vector<TopicInfo>* topics) {
   OffsetSearch search(cluster, queries, false);
-  if (!queries.empty()) TRY(search.only_round(unresponsive));
+  if (!queries.empty()) TRY(search.only_round(unresponsive, topics));
   return std::move(search).found();
 }
 

@@ -79,8 +79,9 @@ Result<std::vector<FoundOffset>> await_offsets(Cluster& cluster, std::span<const
 Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,
                                                       std::set<BrokerId>& unresponsive);
 // One attempt, which waits for the cluster's short timeout. Skips the leaders in `unresponsive`, and adds those that do not
-// respond. Their queries keep an error.
+// respond. Their queries keep an error. `topics`: their metadata, if the caller has it.
 Result<std::vector<FoundOffset>> find_offsets_once(Cluster& cluster, std::span<const OffsetQuery> queries,
-                                                   std::set<BrokerId>& unresponsive);
+                                                   std::set<BrokerId>& unresponsive,
+                                                   const std::vector<TopicInfo>* topics = nullptr);
 
 }  // namespace moldau::client

@@ -25,7 +25,9 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
                                   const std::map<TopicPartitionName, int64_t>& committed,
                                   const std::function<void(const std::string&)>& warn) {
   const bool by_time = range.from.kind == StartPoint::Kind::kTime;
-  const size_t stride = by_time ? 3 : 2;
+  const bool ends_by_time = range.until && range.until->kind == StartPoint::Kind::kTime &&
+                            !(by_time && range.until->number == range.from.number);
+  const size_t stride = 2 + (by_time ? 1 : 0) + (ends_by_time ? 1 : 0);
   Positions positions;
   std::vector<OffsetQuery> queries;
   for (const TopicPartitionName& name : partitions) {
@@ -36,6 +38,7 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
     queries.push_back({name.topic, name.partition, kEarliest});
     queries.push_back({name.topic, name.partition, kLatest});
     if (by_time) queries.push_back({name.topic, name.partition, range.from.number});
+    if (ends_by_time) queries.push_back({name.topic, name.partition, range.until->number});
   }
   // First, so that a higher offset here proves an open transaction, and not just a later append.
   std::vector<FoundOffset> uncommitted;
@@ -53,8 +56,11 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
     const int64_t first = first_offset(range.from, found[i].offset, end, by_time ? found[i + 2].offset : -1);
     Reader::Position& position = positions.try_emplace(name, Reader::Position{first}).first->second;
     if (!range.stop_at_end) continue;
-    position.stop = end;
-    if (!uncommitted.empty() && uncommitted[i + 1].offset > end)
+    position.stop =
+        range.until
+            ? std::min(end, first_offset(*range.until, found[i].offset, end, found[i + stride - 1].offset))
+            : end;
+    if (position.stop == end && !uncommitted.empty() && uncommitted[i + 1].offset > end)
       warn(fmt::format("{}-{}: reading stops at offset {} of {}, because a transaction is open there",
                        name.topic, name.partition, end, uncommitted[i + 1].offset));
     if (position.next > end)

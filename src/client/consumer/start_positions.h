@@ -19,6 +19,7 @@ struct ReadRange {
   StartPoint from;
   bool stop_at_end = false;  // at the present end of each partition
   ReaderOptions reader;
+  std::optional<StartPoint> until{};  // with stop_at_end: an earlier end, before this offset or time
 };
 
 using Positions = std::map<TopicPartitionName, Reader::Position>;

@@ -7,6 +7,7 @@
 #include "config/keys.h"
 #include "config/value.h"
 #include "protocol/base64.h"
+#include "security/sasl/mechanisms/jaas.h"
 
 namespace moldau::registry {
 namespace {
@@ -77,6 +78,22 @@ Status check_client_keys(const config::Properties& properties) {
   return {};
 }
 
+// As in Confluent's client, so that a file needs the password only once.
+Status inherit_sasl_login(config::Properties& properties) {
+  constexpr std::string_view kSourceKey = "basic.auth.credentials.source";
+  for (const std::string& key : {std::string(kSourceKey), std::string(kClientPrefix).append(kSourceKey)}) {
+    if (const auto at = properties.find(key); at == properties.end() || at->second != "SASL_INHERIT")
+      continue;
+    auto login = sasl::parse_jaas_config(properties["sasl.jaas.config"]);
+    if (!login)
+      return invalid_config(
+          fmt::format("{}=SASL_INHERIT needs sasl.jaas.config: {}", key, login.error().message));
+    properties[std::string(kClientPrefix).append(kUserInfoKey)] =
+        login->options["username"] + ":" + login->options["password"];
+  }
+  return {};
+}
+
 bool includes_urls(const std::vector<http::Url>& all, const std::vector<http::Url>& some) {
   return std::ranges::all_of(
       some, [&](const http::Url& url) { return std::ranges::count(all, url.text(), &http::Url::text) > 0; });
@@ -105,6 +122,7 @@ Result<Settings> read_client_settings(config::Properties properties, const std::
   for (const std::string_view key : {kUserInfoKey, kTokenKey})  // Confluent's client takes both spellings
     if (const auto at = properties.find(key); at != properties.end())
       properties.try_emplace(std::string(kClientPrefix).append(key), at->second);
+  TRY(inherit_sasl_login(properties));
   TRY_ASSIGN(Settings of_file, read_prefixed_settings(properties, kClientPrefix));
   if (url.empty()) return of_file;
   properties[std::string(kClientPrefix) + "url"] = url;
