@@ -18,6 +18,7 @@ set(EXTERNAL_object_store ${STATIC_pugixml} ${STATIC_crypto})
 set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
 set(EXTERNAL_coordinator ${STATIC_re2})  # xxHash is used as a header
 set(EXTERNAL_registry ${STATIC_crypto})
+set(EXTERNAL_client ${STATIC_re2})
 set(EXTERNAL_cli ${STATIC_yaml})
 set(EXTERNAL_sim_io ${STATIC_crypto})
 

@@ -13,6 +13,8 @@ HIDDEN = re.compile(r"<(fmt/.*|gtest/.*)>")
 OWNERS = {"<boost/asio": "io/posix", "<boost/beast": "http", "<boost/json": "base/json"}
 # Their subfolders only sort files: the routes name each handler, and the schema compiler writes the messages.
 UNDIVIDED = ("api", "protocol")
+# Commands and the console leave their requests to src/operations, except to fetch records and to show the protocol.
+OWN_REQUESTS = ("console/api/records/record_search.h", "cli/protocol_command.cc")
 
 
 @dataclasses.dataclass
@@ -43,6 +45,8 @@ def folder_of(path: str) -> str:
 def own_include_faults(layers: Layers, path: str, header: str) -> Iterator[str]:
     if top_of(header) not in (top_of(path), *layers.uses[top_of(path)]):
         yield f"{top_of(path)} may not include from {top_of(header)} ({header})"
+    if top_of(path) in ("cli", "console") and header.startswith("protocol/messages/") and path not in OWN_REQUESTS:
+        yield f"{header}: build the request in src/operations, for both the commands and the console"
     if folder_of(path) in layers.pure and folder_of(header) not in layers.pure:
         yield f"{folder_of(path)} is pure and may not include {header}"
 

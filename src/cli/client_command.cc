@@ -123,6 +123,15 @@ bool Session::confirm(std::string_view question) {
   return equal_ignoring_case(config::trim(reply), "y") || equal_ignoring_case(config::trim(reply), "yes");
 }
 
+Status Session::allow(std::span<const std::string> losses, bool yes) {
+  constexpr size_t kMaxShown = 50;
+  for (const std::string& loss : losses.first(std::min(losses.size(), kMaxShown))) warn(loss);
+  if (losses.size() > kMaxShown) warn(fmt::format("and {} more", losses.size() - kMaxShown));
+  if (losses.empty() || yes || (interactive && confirm("Go on?"))) return {};
+  return fail(ErrorCode::kOperationNotAttempted,
+              interactive ? "cancelled; nothing was changed" : "nothing was changed. Add --yes to do this");
+}
+
 void Session::failed(const Error& error) {
   warn(with_needed_acl(error, needed_operations(command, error.code)).message);
   exit_code = kRefused;
@@ -171,6 +180,7 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
                   .command_config = addresses->command_config};
   session.schemas = {addresses->schema_registry, [&] { return with.resolve_providers(properties); },
                      [&](std::string_view message) { session.warn(message); }};
+  session.await_reader = with.await_reader;
   session.with_other_cluster = [&](const std::string& path,
                                    const std::function<Status(Cluster&)>& use) -> Status {
     config::Properties of_other;

@@ -45,6 +45,7 @@ struct Surroundings {
   // From this call on, a stop signal makes the result return true and does not end the process.
   std::function<std::function<bool()>()> catch_stop_signals;
   std::function<Result<config::Properties>(const config::Properties&)> resolve_providers;
+  std::function<bool(const std::function<bool()>& stop)> await_reader{};  // see Session
 };
 
 int run_client_command(const ClientCommand& command, std::span<const std::string> args,

@@ -6,27 +6,10 @@
 #include "operations/admin/disk_space.h"
 #include "operations/admin/overview.h"
 #include "operations/admin/text_reports.h"
-#include "protocol/messages/describe_quorum.h"
+#include "operations/operate/quorum.h"
 
 namespace moldau::cli {
 namespace {
-
-// Kafka's brokers name any broker as the controller, so that requests for it are spread; who it is, the quorum knows.
-Result<int32_t> quorum_leader(Cluster& cluster) {
-  protocol::DescribeQuorumRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.emplace_back();
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  int16_t code = reply->error_code;
-  for (const auto& answered : reply->topics) {
-    for (const auto& partition : answered.partitions) {
-      if (partition.error_code == 0) return partition.leader_id;
-      code = partition.error_code;
-    }
-  }
-  return std::unexpected(answer_error("the quorum", code));
-}
 
 // Without a word of the quorum nobody is named as the controller, and the command fails once it has printed the rest.
 Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Session& session) {

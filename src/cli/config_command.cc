@@ -6,8 +6,8 @@
 #include "config/ignored_keys.h"
 #include "config/secrets.h"
 #include "operations/admin/config_keys.h"
+#include "operations/admin/config_risks.h"
 #include "operations/admin/configs.h"
-#include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {
 namespace {
@@ -83,30 +83,25 @@ Status describe(Session& session, const DescribeConfigOptions& options) {
 
 // ---- alter
 
-enum class Operation : int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
-
 struct AlterConfigOptions : ResourceOptions {
   std::vector<std::string> set, remove, append, subtract;
-  bool dry_run = false;
+  bool dry_run = false, yes = false;
 };
 
-using AlterRequest = protocol::IncrementalAlterConfigsRequest;
-
-Result<std::vector<AlterRequest::AlterableConfig>> changes(const AlterConfigOptions& options) {
-  std::vector<AlterRequest::AlterableConfig> out;
-  const auto add = [&out](Operation operation, const char* option,
+Result<std::vector<ConfigChange>> changes(const AlterConfigOptions& options) {
+  std::vector<ConfigChange> out;
+  const auto add = [&out](config::Operation operation, const char* option,
                           const std::vector<std::string>& texts) -> Status {
     for (const std::string& text : texts) {
       TRY_ASSIGN(const auto pair, split_pair(option, text));
-      out.push_back({pair.first, static_cast<int8_t>(operation), pair.second});
+      out.push_back({std::string(pair.first), operation, std::string(pair.second)});
     }
     return {};
   };
-  TRY(add(Operation::kSet, "--set", options.set));
-  TRY(add(Operation::kAppend, "--append", options.append));
-  TRY(add(Operation::kSubtract, "--subtract", options.subtract));
-  for (const std::string& key : options.remove)
-    out.push_back({key, static_cast<int8_t>(Operation::kDelete), std::nullopt});
+  TRY(add(config::Operation::kSet, "--set", options.set));
+  TRY(add(config::Operation::kAppend, "--append", options.append));
+  TRY(add(config::Operation::kSubtract, "--subtract", options.subtract));
+  for (const std::string& key : options.remove) out.push_back({key, config::Operation::kDelete});
   if (out.empty())
     return fail(ErrorCode::kInvalidRequest, "nothing to do: give --set, --delete, --append or --subtract");
   return out;
@@ -116,9 +111,9 @@ using ConfigsByName = std::map<std::string, std::vector<ConfigEntry>, std::less<
 
 // Leaves out the resources that cannot be described: the change is attempted all the same.
 ConfigsByName configs_before(Cluster& cluster, const std::vector<ConfigResource>& resources,
-                             const std::vector<AlterRequest::AlterableConfig>& configs) {
+                             const std::vector<ConfigChange>& configs) {
   std::vector<std::string_view> keys;
-  for (const auto& change : configs) keys.push_back(change.name);
+  for (const auto& change : configs) keys.push_back(change.key);
   auto described = describe_configs(cluster, resources, {keys});
   ConfigsByName before;
   for (size_t i = 0; described && i < resources.size(); ++i)
@@ -127,21 +122,33 @@ ConfigsByName configs_before(Cluster& cluster, const std::vector<ConfigResource>
 }
 
 // "set retention.ms=1000 (was 60000)". `before` is null if the old values are unknown.
-std::string change_text(ConfigKind kind, const AlterRequest::AlterableConfig& change,
-                        const std::vector<ConfigEntry>* before) {
-  const bool hidden = may_be_secret(kind, change.name);
+std::string change_text(ConfigKind kind, const ConfigChange& change, const std::vector<ConfigEntry>* before) {
+  const bool hidden = may_be_secret(kind, change.key);
   const auto shown = [hidden](std::string_view value) -> std::string_view {
     return hidden || config::has_url_login(value) ? "[hidden]" : value.empty() ? "''" : value;
   };
   constexpr const char* kVerbs[] = {"set", "delete", "append", "subtract"};  // by Operation
-  std::string text = fmt::format("{} {}", kVerbs[change.config_operation], change.name);
+  std::string text = fmt::format("{} {}", kVerbs[std::to_underlying(change.operation)], change.key);
   if (change.value) text += fmt::format("={}", shown(*change.value));
   if (!before) return text;
-  const auto old = std::ranges::find(*before, change.name, &ConfigEntry::name);
+  const auto old = std::ranges::find(*before, change.key, &ConfigEntry::name);
   if (old == before->end() || (!old->value && old->source == config::Source::kDefault))
     return text + " (was not set)";
   return fmt::format("{} (was {}{})", text, shown(old->value.value_or("")),
                      is_set({kind, ""}, old->source) ? "" : " by default");
+}
+
+void report_changes(Session& session, const std::string& subject, const ResourceChanges& made,
+                    const std::vector<ConfigEntry>* before) {
+  const auto& [resource, changes] = made;
+  for (const ConfigChange& change : changes) {
+    session.warn(fmt::format("{}: {}", subject, change_text(resource.kind, change, before)));
+    if (resource.kind != ConfigKind::kBroker || resource.name.empty() || !change.value) continue;
+    if (const auto warning = config::one_broker_warning(resource.name, change.key, *change.value))
+      session.warn(*warning);
+  }
+  if (!before) return;
+  for (const std::string& warning : durability_warnings(changes, *before)) session.warn(warning);
 }
 
 std::string resources_phrase(const std::string& kind, const std::vector<std::string>& names) {
@@ -153,49 +160,28 @@ Status alter(Session& session, const AlterConfigOptions& options) {
   TRY(session.cluster.learn_brokers());
   TRY_ASSIGN(const auto configs, changes(options));
   const std::vector<ConfigResource> resources = resources_of(options);
-  AlterRequest to_any;
-  std::vector<Cluster::Ask<AlterRequest>> to_brokers;
-  for (const ConfigResource& resource : resources) {
-    TRY_ASSIGN(const auto broker, broker_of(resource));
-    AlterRequest& request =
-        broker ? to_brokers.emplace_back(Cluster::Ask<AlterRequest>{*broker, {}}).request : to_any;
-    request.validate_only = options.dry_run;
-    request.resources.push_back({static_cast<int8_t>(resource.kind), resource.name, configs});
-  }
+  std::vector<ResourceChanges> wanted;
+  for (const ConfigResource& resource : resources) wanted.push_back({resource, configs});
   const ConfigKind kind = resources.front().kind;
   for (const auto& change : configs)
-    if (const auto warning = unknown_key_warning(kind, change.name)) session.warn(*warning);
+    if (const auto warning = unknown_key_warning(kind, change.key)) session.warn(*warning);
+  TRY_ASSIGN(const auto losses, losses_of_records(session.cluster, wanted, session.wall_ms()));
+  TRY(session.allow(losses, options.yes || options.dry_run));
   const ConfigsByName before = configs_before(session.cluster, resources, configs);
+  TRY_ASSIGN(const auto outcomes, alter_configs(session.cluster, wanted, options.dry_run));
   Table table{"changed", {"name"}, {}};
   std::vector<std::string> changed;
-  const auto take = [&](const protocol::IncrementalAlterConfigsResponse& response) {
-    for (const auto& resource : response.responses) {
-      const std::string_view name = resource.resource_name.empty() ? "default" : resource.resource_name;
-      if (resource.error_code != 0) {
-        session.failed(answer_error(name, resource.error_code, resource.error_message));
-        continue;
-      }
-      table.rows.push_back({changed.emplace_back(name)});
-      const auto old = before.find(resource.resource_name);
-      for (const auto& change : configs) {
-        session.warn(fmt::format("{} {}: {}", options.kind, name,
-                                 change_text(kind, change, old == before.end() ? nullptr : &old->second)));
-        if (kind != ConfigKind::kBroker || resource.resource_name.empty() || !change.value) continue;
-        if (const auto warning = config::one_broker_warning(name, change.name, *change.value))
-          session.warn(*warning);
-      }
+  for (size_t i = 0; i < resources.size(); ++i) {
+    const std::string& name = options.names[i];
+    if (const auto& [code, message, is_answered] = outcomes[i]; code != 0) {
+      session.failed(is_answered ? answer_error(name, code, message)
+                                 : Error{ErrorCode{code}, message.value_or("")});
+      continue;
     }
-  };
-  if (!to_any.resources.empty()) {
-    TRY_ASSIGN(const auto reply, session.cluster.ask(to_any));
-    take(reply.message);
-  }
-  for (const auto& reply :
-       session.cluster.ask_each(std::span<const Cluster::Ask<AlterRequest>>(to_brokers))) {
-    if (reply)
-      take(reply->message);
-    else
-      session.failed(reply.error());
+    table.rows.push_back({changed.emplace_back(name)});
+    const auto old = before.find(resources[i].name);
+    report_changes(session, options.kind + " " + name, wanted[i],
+                   old == before.end() ? nullptr : &old->second);
   }
   session.conclude(fmt::format("{} the configuration of {}.", options.dry_run ? "Would change" : "Changed",
                                resources_phrase(options.kind, changed)),
@@ -224,6 +210,8 @@ void add_config_actions(CommandLine& line) {
   app.add_option("--append", changed->append, "add a value to a list, as key=value")->allow_extra_args(false);
   app.add_option("--subtract", changed->subtract, "remove a value from a list, as key=value")
       ->allow_extra_args(false);
+  app.add_flag("-y,--yes", changed->yes,
+               "do not ask if a new retention or cleanup policy deletes records; a script needs this");
   app.add_flag("--dry-run", changed->dry_run, "validate the request and change nothing");
 }
 

@@ -5,8 +5,8 @@
 #include <charconv>
 #include <functional>
 #include <ostream>
+#include <sstream>
 
-#include "base/ascii.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "cli/record_format.h"
@@ -24,7 +24,7 @@ namespace {
 struct ConsumeOptions {
   std::vector<std::string> topics;
   std::vector<int32_t> partitions;
-  std::string from = "beginning", isolation = "read_uncommitted";
+  std::string from = "beginning", until, isolation = "read_committed";
   std::optional<std::string> group, share_group;
   RecordTextOptions text;
   int64_t max_messages = -1;
@@ -35,7 +35,7 @@ struct ConsumeOptions {
 
 // ---- where to begin
 
-Result<StartPoint> parse_from(std::string_view text, WallMs now) {
+Result<StartPoint> parse_point(std::string_view option, std::string_view text, WallMs now) {
   using enum StartPoint::Kind;
   if (text == "earliest" || text == "beginning" || text == "start") return StartPoint{kEarliest};
   if (text == "latest" || text == "end") return StartPoint{kLatest};
@@ -48,17 +48,13 @@ Result<StartPoint> parse_from(std::string_view text, WallMs now) {
     time = now - *age;
   if (time)
     return StartPoint{kTime, std::max<WallMs>(*time, 0)};  // ListOffsets gives negative times other meanings
-  return invalid_request(fmt::format(
-      "--from {}: must be earliest, latest, an offset, a count such as -10, an age such as -1h30m, "
-      "or a time such as 2026-11-30T12:00 or @1764504000000{}",
-      text, config::did_you_mean(text, {"earliest", "beginning", "latest", "end"})));
+  return invalid_request(
+      fmt::format("{} {}: must be earliest, latest, an offset, a count such as -10, an age such as -1h30m, "
+                  "or a time such as 2026-11-30T12:00 or @1764504000000{}",
+                  option, text, config::did_you_mean(text, {"earliest", "beginning", "latest", "end"})));
 }
 
 // ---- how to print
-
-bool is_registry_outage(const registry::Decoding& decoding) {
-  return !decoding && decoding.error().code == ErrorCode::kBrokerNotAvailable;
-}
 
 class RecordPrinter {
  public:
@@ -80,20 +76,37 @@ class RecordPrinter {
       record.value = serde->decode(topic, original, registry::Part::kValue,
                                    {.message = schemas_.value.message, .format = schemas_.value.format});
     }
-    if (!filter_.empty() && !record.contains(filter_)) {
-      warn_undecoded(topic, partition, record);  // its text might have matched
-      if (commits_ && (is_registry_outage(record.key) || is_registry_outage(record.value)))
-        status_ = fail(ErrorCode::kBrokerNotAvailable,
-                       "--filter needs the schema registry; the group will read this record again");
-      return status_.has_value();
+    if (commits_ && (!record.key || !record.value)) {
+      warn_undecoded(topic, partition, record);
+      status_ = fail(ErrorCode::kInvalidRecord,
+                     "the group will read this record again; to get past it, read it without decoding");
+      return false;
     }
+    if (!filter_.is_empty() && !record.contains(filter_)) {
+      warn_undecoded(topic, partition, record);  // its text might have matched
+      return true;
+    }
+    std::ostream& out = watches_pipe() ? held_ : session_.out;
     if (session_.format == Format::kJson) {
-      session_.out << record.json(topic, partition) << '\n';
+      out << record.json(topic, partition) << '\n';
     } else {
       warn_undecoded(topic, partition, record);
-      text_.print(session_.out, topic, partition, record.view());
+      text_.print(out, topic, partition, record.view());
     }
+    if (watches_pipe() && held_.view().size() > kMaxHeldBytes) write_all_but_last_byte();
     return --left_ != 0;
+  }
+
+  // Whether all records so far are delivered. A program such as head takes more from a pipe than it uses. So the last byte
+  // follows on its own: a reader that comes back for it has used the rest.
+  bool flush(const std::function<bool()>& stop) {
+    if (!held_.view().empty()) {
+      write_all_but_last_byte();
+      const bool has_read = session_.out.flush() && session_.await_reader(stop);
+      session_.out << std::exchange(held_, {}).view() << std::flush;
+      if (!has_read || !session_.out || !session_.await_reader(stop)) return false;
+    }
+    return session_.out.flush() && status_.has_value();
   }
 
   // After an error, the offset of the last record must not be committed.
@@ -102,9 +115,17 @@ class RecordPrinter {
  private:
   RecordPrinter(Session& session, const ConsumeOptions& options)
       : session_(session),
-        filter_(lower_case(options.filter)),
+        filter_(options.filter),
         left_(options.max_messages),
-        commits_(options.group.has_value()) {}
+        commits_(options.group || options.share_group) {}
+
+  static constexpr size_t kMaxHeldBytes = 64 << 10;
+  bool watches_pipe() const { return commits_ && session_.await_reader; }
+  void write_all_but_last_byte() {
+    const std::string text = std::exchange(held_, {}).str();
+    session_.out.write(text.data(), std::ssize(text) - 1);
+    held_ << text.back();
+  }
 
   void warn_undecoded(const std::string& topic, int32_t partition, const DecodedRecord& record) const {
     const auto warn = [&](std::string_view part, const registry::Decoding& decoding) {
@@ -121,7 +142,8 @@ class RecordPrinter {
   }
 
   Session& session_;
-  std::string filter_;
+  std::ostringstream held_;  // output for a pipe
+  TextSearch filter_;
   int64_t left_;
   bool commits_;
   Status status_;
@@ -135,6 +157,9 @@ Status check_group_options(const ConsumeOptions& options, const StartPoint& from
   const std::string_view option = options.group ? "--group" : "--share-group";
   if (options.group == "" || options.share_group == "")
     return invalid_request(fmt::format("{} must not be empty", option));
+  if (!options.filter.empty())
+    return invalid_request(fmt::format(
+        "{} excludes --filter, because the group would lose the records that do not match", option));
   if (from.kind == StartPoint::Kind::kOffset)
     return invalid_request(
         "--group excludes --from OFFSET; `moldau group reset-offsets` sets a group's offsets");
@@ -164,24 +189,33 @@ Status consume(Session& session, const ConsumeOptions& options) {
   ReadRange range{.stop_at_end = options.exit_at_end, .reader = {options.isolation == "read_committed"}};
   // An idle fetch must return before the client's own timeout.
   range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
-  TRY_ASSIGN(range.from, parse_from(options.from, session.wall_ms()));
+  TRY_ASSIGN(range.from, parse_point("--from", options.from, session.wall_ms()));
+  if (!options.until.empty()) {
+    TRY_ASSIGN(range.until, parse_point("--until", options.until, session.wall_ms()));
+    range.stop_at_end = true;
+    if (range.until->kind == range.from.kind && range.until->number < range.from.number)
+      return invalid_request("--until is before --from");
+  }
   if (options.group || options.share_group) TRY(check_group_options(options, range.from));
   TRY_ASSIGN(const auto selected, selected_partitions(options));
   TRY_ASSIGN(const auto named, named_partitions(cluster, selected));
   if (options.max_messages == 0) return {};
-  if (session.interactive && !options.exit_at_end)
+  if (session.interactive && !range.stop_at_end)
     session.warn("waiting for records; Ctrl-C ends it, and --exit stops at the current end");
   const auto warn = [&session](const std::string& message) { session.warn(message); };
-  const auto flush = [&] { return session.out.flush() && printer.status().has_value(); };
+  const std::function<bool()> stop =
+      options.group || options.share_group ? session.catch_stop_signals() : nullptr;
+  const auto flush = [&] { return printer.flush(stop); };
   if (options.group) {
-    TRY(consume_in_group(cluster, *options.group, options.topics, range,
-                         {print_record, flush, warn, session.catch_stop_signals()}));
+    TRY(consume_in_group(cluster, *options.group, options.topics, range, {print_record, flush, warn, stop}));
     return printer.status();
   }
-  if (options.share_group)
-    return consume_in_share_group(
+  if (options.share_group) {
+    TRY(consume_in_share_group(
         cluster, {*options.share_group, options.topics, options.max_messages, options.exit_at_end},
-        {print_record, flush, warn, session.catch_stop_signals()});
+        {print_record, flush, warn, stop}));
+    return printer.status();
+  }
 
   std::set<TopicPartitionName> partitions;
   for (const auto& [name, info] : named) partitions.insert(name);
@@ -215,6 +249,9 @@ void add_consume_action(CommandLine& line) {
          "records), -1h (an age in w, d, h, m, s, ms), 2026-11-30T12:00 (UTC) or @1764504000000. A group's "
          "committed offsets take precedence")
       ->capture_default_str();
+  app.add_option("--until", options->until,
+                 "stop before this offset, or before the first record of this time; written like --from. It "
+                 "implies --exit");
   app.add_flag("--from-beginning")
       ->description("start at the first record, which is the default")
       ->excludes("--from");
@@ -222,7 +259,8 @@ void add_consume_action(CommandLine& line) {
       ->check(CLI::NonNegativeNumber);
   app.add_flag("-e,--exit", options->exit_at_end, "stop at the current end; default: wait for more records");
   add_record_text_options(app, options->text);
-  app.add_option("--isolation", options->isolation, "read_committed omits open and aborted transactions")
+  app.add_option("--isolation", options->isolation,
+                 "read_uncommitted also prints the records of open and aborted transactions")
       ->check(CLI::IsMember({"read_uncommitted", "read_committed"}))
       ->capture_default_str();
   app.add_option_function<std::string>(
@@ -230,11 +268,10 @@ void add_consume_action(CommandLine& line) {
          "read as a member of this share group, and accept the printed records. The group's "
          "share.auto.offset.reset and share.isolation.level apply. --exit stops after 2 s without a record")
       ->type_name("NAME")
-      ->excludes("--group", "--partition", "--from", "--from-beginning", "--isolation");
-  app.add_option(
-         "--filter", options->filter,
-         "print only the records whose key, value or headers contain this text after decoding, in any case")
-      ->excludes("--share-group");
+      ->excludes("--group", "--partition", "--from", "--from-beginning", "--isolation", "--until");
+  app.add_option("--filter", options->filter,
+                 "print only the records whose key, value or headers contain this text after decoding, in "
+                 "any case. Not with a group");
   app.add_flag("--decode", options->decode,
                "print Avro, Protobuf, JSON Schema and internal records as JSON; the options below imply it");
   add_decoding_options(app, options->schemas);

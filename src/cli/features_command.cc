@@ -9,7 +9,7 @@
 #include "cli/commands.h"
 #include "config/suggestion.h"
 #include "metadata/features.h"
-#include "protocol/messages/update_features.h"
+#include "operations/admin/feature_levels.h"
 
 namespace moldau::cli {
 namespace {
@@ -121,18 +121,6 @@ Status refuse_lower_levels(Session& session, const std::vector<Change>& changes)
   return {};
 }
 
-// After an election, the voters need a moment to report their features. Only the text tells that refusal from a final one.
-Result<Reply<protocol::UpdateFeaturesResponse>> send_update(Cluster& cluster,
-                                                            const protocol::UpdateFeaturesRequest& request) {
-  for (Retry retry(cluster);;) {
-    TRY_ASSIGN(auto reply, cluster.ask(request, {1, 2}));
-    const std::string_view why = reply->error_message.value_or("");
-    const bool may_pass = why.contains("hasn't reported support") || why.contains("has not registered");
-    if (!may_pass || !retry.again(ErrorCode::kNotController, "all voters to report their features"))
-      return reply;
-  }
-}
-
 Status update(Session& session, const std::vector<Change>& changes, UpgradeType type, bool dry_run) {
   if (changes.empty())
     return fail(ErrorCode::kInvalidRequest,
@@ -142,22 +130,14 @@ Status update(Session& session, const std::vector<Change>& changes, UpgradeType 
           changes, [](const Change& change) { return change.name == kRegistryFeature && change.level == 0; }))
     session.warn(fmt::format("a broker that still has moldau.schema.registry.listener raises {} again",
                              kRegistryFeature));
-  protocol::UpdateFeaturesRequest request;
-  request.timeout_ms = session.cluster.timeout_ms();
-  request.validate_only = dry_run;
+  std::vector<FeatureUpdate> updates;
   for (const Change& change : changes)
-    request.feature_updates.push_back({.feature = change.name,
-                                       .max_version_level = change.level,
-                                       .upgrade_type = static_cast<int8_t>(type)});
-  TRY_ASSIGN(const auto reply, send_update(session.cluster, request));
+    updates.push_back({change.name, change.level, static_cast<int8_t>(type)});
+  const Status updated = update_features(session.cluster, updates, dry_run);
   // Only after a refusal, because the broker's levels may be outdated.
-  if (type == UpgradeType::kUpgrade && ErrorCode{reply->error_code} == ErrorCode::kInvalidUpdateVersion)
+  if (!updated && type == UpgradeType::kUpgrade && updated.error().code == ErrorCode::kInvalidUpdateVersion)
     TRY(refuse_lower_levels(session, changes));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
-  for (const auto& result : reply->results)
-    if (result.error_code != 0)
-      return std::unexpected(answer_error(result.feature, result.error_code, result.error_message));
+  TRY(updated);
   for (const Change& change : changes)
     session.out << fmt::format("{} {} {}.\n", change.name, dry_run ? "can be set to" : "is set to",
                                level_text(change.name, change.level));

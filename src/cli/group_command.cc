@@ -11,9 +11,8 @@
 #include "client/share_offsets.h"
 #include "client/topics.h"
 #include "config/suggestion.h"
+#include "operations/admin/group_changes.h"
 #include "operations/admin/group_figures.h"
-#include "protocol/messages/delete_groups.h"
-#include "protocol/messages/offset_delete.h"
 
 namespace moldau::cli {
 namespace {
@@ -127,20 +126,31 @@ Table tasks_table(const GroupInfo& group) {
 }
 
 std::string lag_summary(std::span<const PartitionLag> partitions) {
+  if (partitions.empty()) return "no offsets yet";
   const TotalLag total = total_lag(partitions);
-  const auto unknown = std::ranges::count_if(
-      partitions, [](const PartitionLag& partition) { return partition.offset && !partition.lag; });
-  if (!total.lag) return unknown > 0 ? "the lag is unknown" : "no offsets yet";
-  std::string text = "no lag";
-  if (total.lagging_partitions > 0 && total.age_ms == 0)
-    text = "nothing to read: the lag is only transaction markers and aborted or removed records";
-  else if (total.lagging_partitions > 0)
-    text = fmt::format("{} behind in {} of {}", count_phrase(*total.lag, "record"), total.lagging_partitions,
-                       count_phrase(std::ssize(partitions), "partition"));
+  std::string text = total.lag ? "no lag" : "the lag is unknown";
+  if (total.lagging_partitions > 0)
+    text = fmt::format("{} behind in {} of {}", count_phrase(total.lag.value_or(0), "record"),
+                       total.lagging_partitions, count_phrase(std::ssize(partitions), "partition"));
   if (total.oldest)
     text += fmt::format("; the oldest, in {}-{}, is {} old", total.oldest->name.topic,
                         total.oldest->name.partition, duration_text(total.age_ms.value_or(0)));
-  if (unknown > 0) text += fmt::format("; the lag of {} is unknown", count_phrase(unknown, "partition"));
+  int64_t unknown = 0, unread = 0, beyond = 0, missed = 0;
+  for (const PartitionLag& partition : partitions) {
+    missed += partition.missed();
+    if (partition.odd_position() == "beyond_end")
+      ++beyond;
+    else if (!partition.lag)
+      ++unknown;
+    else if (!partition.offset && partition.lag > 0)
+      ++unread;
+  }
+  if (unread > 0) text += fmt::format("; no offset in {} with records", count_phrase(unread, "partition"));
+  if (missed > 0) text += fmt::format("; {} deleted unread", count_phrase(missed, "record"));
+  if (beyond > 0)
+    text += fmt::format("; the offset is beyond the end in {}", count_phrase(beyond, "partition"));
+  if (unknown > 0 && total.lag)
+    text += fmt::format("; the lag of {} is unknown", count_phrase(unknown, "partition"));
   return text;
 }
 
@@ -153,32 +163,28 @@ struct GroupProgress {
 Result<GroupProgress> read_progress(Session& session, const GroupInfo& group, LagReading& reading) {
   TRY_ASSIGN(const GroupOffsets offsets, group_offsets(session.cluster, group));
   for (const auto& [name, error] : offsets.errors) session.warn(error.message);
-  const auto all = partitions_of_group(group, offsets);
-  std::vector<OffsetQuery> queries;
-  for (const auto& [name, partition] : all) queries.push_back({name.topic, name.partition, kLatest});
-  TRY_ASSIGN(const auto ends, find_offsets(session.cluster, queries));
-  std::vector<PartitionLag> lags;
-  lags.reserve(all.size());
-  for (const auto& [name, partition] : all)
-    lags.push_back({name, partition.committed, offsets.lag(name, ends[lags.size()].known())});
-  read_ages(reading.brokers(), lags, reading.warn());
-
+  auto owners = partitions_of_group(group, offsets);
+  std::vector<PartitionLag> lags = read_group_lags(reading.brokers(), group, offsets, reading.warn());
   Table table{
       "offsets", {"topic", "partition", "committed_offset", "end_offset", "lag", "member", "host"}, {}};
   if (group.is_share())
     table.columns = {"topic", "partition", "start_offset", "end_offset", "lag", "members"};
   table.columns.push_back(age_name(session));
-  for (const auto& [name, partition] : all) {
-    const size_t index = table.rows.size();
-    std::vector<Cell> row{name.topic, name.partition, Cell(partition.committed), Cell(ends[index].known()),
-                          Cell(lags[index].lag)};
+  const bool is_outside =
+      std::ranges::any_of(lags, [](const PartitionLag& p) { return p.offset && !p.odd_position().empty(); });
+  if (is_outside) table.columns.emplace_back("position");
+  for (const PartitionLag& each : lags) {
+    std::vector<Cell> row{each.name.topic, each.name.partition, Cell(each.offset), Cell(each.end),
+                          Cell(each.lag)};
+    const GroupPartition& partition = owners[each.name];
     if (group.is_share())
       row.emplace_back(partition.member_count);
     else if (partition.member)
       row.insert(row.end(), {group.members[*partition.member].id, group.members[*partition.member].host});
     else
       row.resize(row.size() + 2);
-    row.push_back(age_cell(lags[index].age_ms));
+    row.push_back(age_cell(each.age_ms));
+    if (is_outside) row.push_back(each.odd_position().empty() ? Cell() : Cell(each.odd_position()));
     table.rows.push_back(std::move(row));
   }
   return GroupProgress{std::move(table), std::move(lags)};
@@ -198,7 +204,7 @@ Result<Description> describe_one(Session& session, const std::string& name, LagR
               {"state", group.state},
               {"assignor", group.assignor.empty() ? Cell() : Cell(group.assignor)},
               {"coordinator", group.coordinator.value},
-              {"lag", total.lag.value_or(0)},
+              {"lag", progress.lags.empty() ? Cell(0) : Cell(total.lag)},
               {age_name(session), age_cell(total.age_ms)}};
   d.tables.push_back(std::move(progress.offsets));
   d.tables.push_back(members_table(group));
@@ -232,12 +238,12 @@ Status describe(Session& session, std::vector<std::string> names) {
 Status remove_group(Cluster& cluster, const std::string& name) {
   const auto before = describe_group(cluster, name);
   if (!before && is_retriable(before.error().code)) return std::unexpected(before.error());
-  const auto error_of = [](const protocol::DeleteGroupsResponse& r) {
-    return r.results.empty() ? ErrorCode::kNone : static_cast<ErrorCode>(r.results.front().error_code);
-  };
-  const protocol::DeleteGroupsRequest request{.groups_names = {name}};
-  TRY_ASSIGN(const auto reply, ask_coordinator(cluster, name, request, error_of));
-  const ErrorCode error = error_of(reply.message);
+  ErrorCode error = ErrorCode::kNone;
+  Retry retry(cluster);
+  do {
+    TRY_ASSIGN(const BrokerId coordinator, cluster.coordinator(name));
+    TRY_ASSIGN(error, delete_group(cluster, coordinator, name));
+  } while (retry.again(error, "the coordinator of group " + name));
   // A coordinator that moves after it has written the deletion returns an error, and the retry then finds no group.
   if (error == ErrorCode::kNone || (error == ErrorCode::kGroupIdNotFound && before)) return {};
   if (error == ErrorCode::kNonEmptyGroup)
@@ -295,28 +301,16 @@ Status delete_offsets(Session& session, const DeleteOffsetsOptions& options) {
   const auto group = describe_group(session.cluster, options.group);
   if (group && group->is_share()) return delete_share_topics(session, options, partitions);
   if (!group && is_retriable(group.error().code)) return std::unexpected(group.error());
-  protocol::OffsetDeleteRequest request;
-  request.group_id = options.group;
-  for (const auto& [name, part] : partitions) {
-    if (request.topics.empty() || request.topics.back().name != name.topic)
-      request.topics.emplace_back().name = name.topic;
-    request.topics.back().partitions.push_back({name.partition});
-  }
-  const auto error_of = [](const protocol::OffsetDeleteResponse& r) {
-    return static_cast<ErrorCode>(r.error_code);
-  };
-  TRY_ASSIGN(const auto reply, ask_coordinator(session.cluster, options.group, request, error_of));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error(fmt::format("group {}", options.group), reply->error_code));
+  std::vector<TopicPartitionName> names;
+  for (const auto& entry : partitions) names.push_back(entry.first);
+  TRY_ASSIGN(const auto errors, client::delete_offsets(session.cluster, options.group, names));
   Table table{"offsets", {"topic", "partition"}, {}};
-  for (const auto& topic : reply->topics) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code != 0)
-        session.failed(
-            answer_error(fmt::format("{}-{}", topic.name, partition.partition_index), partition.error_code));
-      else
-        table.rows.push_back({topic.name, partition.partition_index});
-    }
+  for (const auto& [name, error] : errors) {
+    if (error != ErrorCode::kNone)
+      session.failed(
+          answer_error(fmt::format("{}-{}", name.topic, name.partition), std::to_underlying(error)));
+    else
+      table.rows.push_back({name.topic, name.partition});
   }
   conclude_deletion(session, options.group, table);
   return {};

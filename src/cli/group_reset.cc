@@ -5,6 +5,8 @@
 #include <CLI/CLI.hpp>
 #include <charconv>
 
+#include <ostream>
+#include "cli/offsets_file.h"
 #include "cli/times.h"
 #include "client/share_offsets.h"
 #include "operations/admin/offset_reset.h"
@@ -15,10 +17,10 @@ namespace {
 struct ResetOptions {
   std::string group;
   std::vector<std::string> topics;
-  bool all_topics = false, execute = false, share = false;
+  bool all_topics = false, execute = false, share = false, yes = false, exports = false;
   bool to_earliest = false, to_latest = false, to_current = false;
   int64_t to_offset = -1, shift_by = 0;
-  std::string to_datetime, by_duration;
+  std::string to_datetime, by_duration, from_file;
 };
 
 // The time to go to, if it is a time.
@@ -47,12 +49,10 @@ ResetTarget target_of(const ResetOptions& options, std::optional<WallMs> time) {
 }
 
 Result<std::vector<TopicPartitionName>> chosen_partitions(Cluster& cluster, const ResetOptions& options,
-                                                          const GroupOffsets& offsets) {
+                                                          const GroupInfo& group, const GroupOffsets& offsets,
+                                                          ResetTarget target) {
+  if (options.all_topics) return partitions_to_reset(cluster, group, offsets, target);
   std::vector<TopicPartitionName> names;
-  if (options.all_topics) {
-    for (const TopicPartitionName& name : offsets.partitions()) names.push_back(name);
-    return names;
-  }
   TRY_ASSIGN(const auto partitions, named_partitions(cluster, options.topics));
   for (const auto& [name, info] : partitions) names.push_back(name);
   return names;
@@ -60,13 +60,14 @@ Result<std::vector<TopicPartitionName>> chosen_partitions(Cluster& cluster, cons
 
 Status check(const ResetOptions& options) {
   const int ways = options.to_earliest + options.to_latest + options.to_current + (options.to_offset >= 0) +
-                   (options.shift_by != 0) + !options.to_datetime.empty() + !options.by_duration.empty();
+                   (options.shift_by != 0) + !options.to_datetime.empty() + !options.by_duration.empty() +
+                   !options.from_file.empty();
   if (ways != 1)
     return fail(
         ErrorCode::kInvalidRequest,
         "give one of --to-earliest, --to-latest, --to-current, --to-offset, --shift-by, --to-datetime, "
-        "--by-duration");
-  if (options.all_topics == !options.topics.empty())
+        "--by-duration, --from-file");
+  if (options.all_topics == !options.topics.empty() && (options.all_topics || options.from_file.empty()))
     return fail(ErrorCode::kInvalidRequest, "give either --topic or --all-topics");
   return {};
 }
@@ -106,9 +107,42 @@ Result<GroupInfo> inactive_group(Cluster& cluster, const ResetOptions& options) 
   }
   if (options.share && !group->is_share())
     return invalid_request(fmt::format("--share: group {} is a {} group", name, group->type));
-  if (!group->is_active()) return group;
+  if (!group->is_active() || (options.exports && !options.execute)) return group;
   return fail(ErrorCode::kNonEmptyGroup, fmt::format("group {} is {} with {} members; stop them first", name,
                                                      group->state, group->members.size()));
+}
+
+Result<std::vector<PlannedOffset>> plan_from_file(Session& session, const ResetOptions& options,
+                                                  const GroupOffsets& offsets) {
+  TRY_ASSIGN(const std::string bytes,
+             session.read_file(options.from_file == "-" ? "/dev/stdin" : options.from_file));
+  auto wanted = parse_offsets_file(bytes, options.group);
+  if (!wanted) return invalid_request(fmt::format("{}: {}", options.from_file, wanted.error().message));
+  TRY_ASSIGN(const auto only, named_partitions(session.cluster, options.topics));
+  std::vector<TopicPartitionName> names;
+  for (const auto& entry : *wanted)
+    if (only.empty() || only.contains(entry.first)) names.push_back(entry.first);
+  TRY(offsets.check_known(names));
+  const ResetTarget start{ResetTo::kLogStart};
+  TRY_ASSIGN(const auto found, find_offsets(session.cluster, reset_queries(names, start)));
+  TRY_ASSIGN(auto plans, plan_reset(names, start, offsets.committed, found));
+  for (PlannedOffset& plan : plans) {
+    const int64_t given = wanted->at(plan.name);
+    plan.after = std::max(plan.after, std::min(given, plan.end));
+    if (plan.after != given)
+      session.warn(fmt::format("{}-{}: offset {} is outside the log, so it becomes {}", plan.name.topic,
+                               plan.name.partition, given, plan.after));
+  }
+  return plans;
+}
+
+Result<std::vector<PlannedOffset>> plan_to_target(Cluster& cluster, const ResetOptions& options,
+                                                  const GroupInfo& group, const GroupOffsets& offsets,
+                                                  ResetTarget target) {
+  TRY_ASSIGN(const auto names, chosen_partitions(cluster, options, group, offsets, target));
+  TRY(offsets.check_known(names));
+  TRY_ASSIGN(const auto found, find_offsets(cluster, reset_queries(names, target)));
+  return plan_reset(names, target, offsets.committed, found);
 }
 
 Status reset(Session& session, const ResetOptions& options) {
@@ -118,11 +152,11 @@ Status reset(Session& session, const ResetOptions& options) {
   if (options.all_topics && !exists(group))
     session.warn(fmt::format("group {} does not exist, so --all-topics selects nothing", group.name));
   TRY_ASSIGN(const GroupOffsets offsets, group_offsets(session.cluster, group));
-  TRY_ASSIGN(const auto names, chosen_partitions(session.cluster, options, offsets));
-  TRY(offsets.check_known(names));
   const ResetTarget target = target_of(options, time);
-  TRY_ASSIGN(const auto found, find_offsets(session.cluster, reset_queries(names, target)));
-  TRY_ASSIGN(const auto plans, plan_reset(names, target, offsets.committed, found));
+  TRY_ASSIGN(const auto plans, options.from_file.empty()
+                                   ? plan_to_target(session.cluster, options, group, offsets, target)
+                                   : plan_from_file(session, options, offsets));
+  TRY(session.allow(losses_by_reset(plans, target), options.yes || !options.execute));
   std::map<TopicPartitionName, int64_t> wanted;
   Table table{"offsets", {"topic", "partition", "before", "after"}, {}};
   for (const PlannedOffset& plan : plans) {
@@ -135,6 +169,11 @@ Status reset(Session& session, const ResetOptions& options) {
   }
   const auto store = group.is_share() ? alter_share_offsets : commit_offsets;
   if (options.execute && !wanted.empty()) TRY(store(session.cluster, options.group, wanted));
+  if (options.exports) {
+    for (const PlannedOffset& plan : plans)
+      session.out << fmt::format("{},{},{}\n", plan.name.topic, plan.name.partition, plan.after);
+    return {};
+  }
   print(session.out, session.format, table);
   conclude_reset(session, group, options.execute, wanted.size());
   return {};
@@ -180,8 +219,7 @@ void add_reset_offsets(CommandLine& line) {
   app.add_option("GROUP", options->group, "the group id")->required();
   app.add_option("--topic", options->topics, "a topic, or partitions as in orders:0,1; may be repeated")
       ->allow_extra_args(false);
-  app.add_flag("--all-topics", options->all_topics,
-               "all partitions for which the group has committed an offset");
+  app.add_flag("--all-topics", options->all_topics, "all partitions that the group is to read");
   app.add_flag("--to-earliest", options->to_earliest, "reset to the log start offset");
   app.add_flag("--to-latest", options->to_latest, "reset to the end offset");
   app.add_flag("--to-current", options->to_current,
@@ -195,6 +233,15 @@ void add_reset_offsets(CommandLine& line) {
   app.add_option("--by-duration", options->by_duration,
                  "reset to the first record within a duration before now, such as 2d, 1h30m or PT1H30M")
       ->type_name("DURATION");
+  app.add_option("--from-file", options->from_file,
+                 "reset to the offsets of a CSV file, as --export and kafka-consumer-groups write it; - is "
+                 "standard input")
+      ->type_name("FILE");
+  app.add_flag("--export", options->exports,
+               "print the new offsets as CSV. With --to-current, this saves a group's offsets, also while it "
+               "has members");
+  app.add_flag("-y,--yes", options->yes,
+               "do not ask if a reset by time skips unread records; a script needs this");
   app.add_flag("--share", options->share, "if the group does not exist, create a share group");
   app.add_flag("--execute", options->execute, "commit the new offsets");
 }

@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
+#include "cli/record_import.h"
 #include "cli/schemas/record_encoder.h"
 #include "cli/schemas/schema_options.h"
 #include "client/sender.h"
@@ -25,6 +26,7 @@ struct ProduceOptions {
   std::vector<std::string> headers;
   int32_t partition = -1;
   int16_t quorum_required_acks = 0;  // 0: not given
+  bool new_timestamps = false;
   SchemaOptions schemas;
 
   bool reads_json() const { return input == "json" || schemas.value.is_set(); }
@@ -49,10 +51,13 @@ size_t bracketed_size(std::string_view line) {
 }
 
 Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncoder& encoder,
-                               std::string line) {
+                               RecordImport& importer, std::string line) {
   RecordToSend record;
   if (options.input == "json") {
     TRY_ASSIGN(record, encoder.parse(line));
+    if (options.new_timestamps) record.timestamp.reset();
+    if (options.partition >= 0) record.partition.reset();
+    TRY(importer.fit(record));
   } else {
     const std::string& separator = options.key_separator;
     const size_t at = separator.empty()
@@ -134,6 +139,7 @@ Status send_lines(Session& session, const ProduceOptions& options, const RecordE
   }
   LineReader lines(session.in, options.reads_json());
   OddLines odd_lines(session, options);
+  RecordImport importer(session, options.topic, sender.partition_count());
   for (std::string line;;) {
     if (sender.bytes() >= kMostWaiting || (sender.bytes() > 0 && !lines.has_more())) TRY(sender.flush());
     const int64_t number = lines.number() + 1;
@@ -141,8 +147,8 @@ Status send_lines(Session& session, const ProduceOptions& options, const RecordE
     if (has_line && !*has_line) break;
     if (has_line && is_skipped(options, line)) continue;
     if (has_line) odd_lines.check(number, line);
-    auto record =
-        has_line ? read_line(options, encoder, std::exchange(line, {})) : std::unexpected(has_line.error());
+    auto record = has_line ? read_line(options, encoder, importer, std::exchange(line, {}))
+                           : std::unexpected(has_line.error());
     if (!record) {
       TRY(sender.flush());
       return fail(ErrorCode::kInvalidRecord, fmt::format("line {}: {}", number, record.error().message));
@@ -184,6 +190,9 @@ Status produce(Session& session, const ProduceOptions& options) {
   if (session.interactive)
     session.warn("waiting for records on standard input, one per line; Ctrl-D ends it");
   const Status sent = send_lines(session, options, encoder, sender);
+  if (const Partitioner* used = sender.partitioner(); used && used != &kJavaPartitioner)
+    session.warn(fmt::format("the partitioner is {}, as for the newest records of topic {}", used->name,
+                             options.topic));
   Table table{"sent", {"topic", "partition", "records", "first_offset", "last_offset"}, {}};
   for (const auto& [partition, s] : sender.sent()) {
     const auto known = [](int64_t offset) { return offset < 0 ? Cell() : Cell(offset); };
@@ -204,6 +213,8 @@ void add_produce_action(CommandLine& line) {
                  "json` prints it")
       ->check(CLI::IsMember({"lines", "json"}))
       ->capture_default_str();
+  app.add_flag("--new-timestamps", options->new_timestamps,
+               "give JSON records the present time instead of their own");
   app.add_option("-k,--key-separator", options->key_separator,
                  "the text between the key and the value in a line");
   app.add_option_function<std::string>(
@@ -212,7 +223,8 @@ void add_produce_action(CommandLine& line) {
   app.add_option("-H,--header", options->headers, "a header for every record, as key=value; may be repeated")
       ->allow_extra_args(false);
   app.add_option("-p,--partition", options->partition,
-                 "send all records to this partition; default: by the key's hash; without a key, each batch "
+                 "send all records to this partition; default: by the key's hash, as for the topic's newest "
+                 "records; without a key, each batch "
                  "goes to the next partition, starting at a random one")
       ->check(CLI::NonNegativeNumber);
   app.add_option("-z,--compression", options->compression, "none, gzip, snappy, lz4 or zstd")

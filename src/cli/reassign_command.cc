@@ -13,6 +13,7 @@
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
 #include "operations/admin/assignments.h"
+#include "operations/admin/disk_space.h"
 #include "operations/admin/reassign_plan.h"
 #include "operations/admin/reassignments.h"
 #include "operations/admin/throttles.h"
@@ -46,16 +47,17 @@ struct PlanOptions {
   std::vector<int32_t> from, to;
   int32_t replication_factor = 0;
   std::string file;
-  bool balance = false;
+  bool balance = false, yes = false;
   LoadOptions load;
   int64_t throttle = 0;  // bytes per second; 0: none
 };
 
-MoveWish wish_of(const PlanOptions& options) {
+MoveWish wish_of(const PlanOptions& options, const std::set<int32_t>& cordoned) {
   MoveWish wish{
       options.topics, {options.from.begin(), options.from.end()}, {options.to.begin(), options.to.end()}, {}};
   if (options.replication_factor > 0) wish.replication_factor = options.replication_factor;
   if (options.balance) wish.goal = options.load.goal();
+  wish.cordoned = cordoned;
   wish.max_disk_percent = options.load.max_disk_percent;
   return wish;
 }
@@ -64,6 +66,7 @@ struct PlannedMoves {
   std::vector<Move> moves;
   Assignments view;                    // that they were planned from
   std::optional<LoadSamples> samples;  // with --balance
+  std::set<int32_t> cordoned;
 };
 
 // The partitions of `view.running` that are of these topics, or of any if there are none. A new plan takes their moves as done.
@@ -96,7 +99,10 @@ Result<PlannedMoves> make_plan(Session& session, const PlanOptions& options) {
   for (const std::string& name : options.topics)
     if (std::ranges::find(topics, name, &TopicInfo::name) == topics.end())
       return std::unexpected(no_topic({.name = name, .error = ErrorCode::kUnknownTopicOrPartition}));
-  const MoveWish wish = wish_of(options);
+  planned.cordoned = cordoned_brokers(session.cluster);
+  for (const int32_t id : planned.cordoned)
+    session.warn(fmt::format("broker {} gets no replicas, because of cordoned.log.dirs", id));
+  const MoveWish wish = wish_of(options, planned.cordoned);
   TRY_ASSIGN(MovePlan plan,
              plan_moves(topics, planned.view.brokers, wish, planned.samples ? &*planned.samples : nullptr));
   if (!options.load.measures.empty())
@@ -211,16 +217,21 @@ Status await_log_dir_moves(Session& session, std::map<ReplicaId, std::string> ta
   }
 }
 
-using MoveTargets =
-    std::map<std::pair<std::string, int32_t>, std::vector<int32_t>>;  // by topic and partition
+using MoveTargets = MovedPartitions;
 
-// Waits until no reassignment runs, then removes the replication throttles. Until then, `own` stay throttled to `rate`.
-Status await_reassignments(Session& session, const MoveTargets& own = {}, int64_t rate = 0) {
+// Waits until no reassignment runs. Then it removes the throttle of `own`, which stay throttled to `rate` until then, or without a
+// rate all throttles.
+Status await_reassignments(Session& session, const MoveTargets& own = {}, int64_t rate = 0,
+                           const std::map<int32_t, ThrottleKeys>& former = {}) {
   Cluster& cluster = session.cluster;
   std::string reported;
   const auto look = [&]() -> Result<bool> {
     TRY_ASSIGN(auto running, running_reassignments(cluster));
-    if (running.empty()) return remove_throttles(cluster);
+    if (running.empty() && rate == 0) return remove_throttles(cluster);
+    if (running.empty()) {
+      TRY(end_throttles(cluster, own, former));
+      return true;
+    }
     std::string line = transfer_summary(cluster, running);
     if (line != reported) session.warn(line);
     reported = std::move(line);
@@ -251,7 +262,9 @@ class ReassignmentStart {
 
   Status run() {
     TRY_ASSIGN(planned_, make_plan(session_, options_));
-    const std::vector<Move> running = running_moves(planned_.view, options_.topics);
+    TRY(check());
+    const std::vector<Move> running =
+        options_.file.empty() ? running_moves(planned_.view, options_.topics) : std::vector<Move>();
     if (options_.throttle != 0 && planned_.moves.empty())  // the moves of an earlier run get this run's rate
       for (const Move& move : running) targets_[{move.topic, move.partition}] = move.replicas;
     if (options_.throttle != 0 && (!planned_.moves.empty() || !targets_.empty()))
@@ -267,6 +280,18 @@ class ReassignmentStart {
   }
 
  private:
+  Status check() {
+    const std::vector<ReassignmentWish> wishes = wishes_of(planned_.moves);
+    if (options_.file.empty())
+      return options_.topics.empty()
+                 ? session_.allow(losses_of_replicas(wishes, planned_.view.targets()), options_.yes)
+                 : Status();
+    TRY_ASSIGN(planned_.view, read_assignments(cluster_));
+    TRY_ASSIGN(const auto errors, check_plan(cluster_, planned_.view, wishes));
+    for (const Error& error : errors) session_.failed(error);
+    return errors.empty() ? Status() : fail(ErrorCode::kInvalidReplicaAssignment, "nothing was started");
+  }
+
   void say_that_nothing_moves(bool are_moves_running) {
     if (!session_.is_read_by_person())
       session_.warn(are_moves_running ? "no further moves are needed" : "nothing has to move");
@@ -300,11 +325,8 @@ class ReassignmentStart {
   Status run_throttled(const std::vector<Move>& moves) {
     const Status done = move_and_wait(moves);
     if (!done) {
-      const Result<bool> removed = remove_throttles(cluster_);
-      if (!removed || !log_dir_brokers_.empty())
+      if (!end_throttles(cluster_, throttled_, former_rates_) || !log_dir_brokers_.empty())
         session_.warn("the throttle may still be set; `moldau reassign wait` removes it");
-      else if (!*removed)
-        session_.warn(kThrottleRemains);
       return done;
     }
     if (session_.exit_code != kDone) return {};
@@ -317,14 +339,19 @@ class ReassignmentStart {
   }
 
   Status move_and_wait(const std::vector<Move>& moves) {
+    former_rates_ = known_throttle_rates(cluster_);
+    throttled_ = targets_;
+    for (const Move& move : moves) throttled_[{move.topic, move.partition}] = move.replicas;
     TRY(set_throttles(cluster_, wishes_of(moves), options_.throttle));
     TRY(send(moves));
     for (const auto& [replica, path] : log_dirs_) log_dir_brokers_.insert(std::get<2>(replica));
     if (!log_dir_brokers_.empty()) TRY(set_log_dir_throttle(cluster_, log_dir_brokers_, options_.throttle));
     TRY(move_between_log_dirs(session_, log_dirs_));
     if (session_.exit_code != kDone) log_dirs_.clear();  // a refused move is reported only once
-    session_.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
-    TRY(await_reassignments(session_, targets_, options_.throttle));
+    session_.warn(
+        "waiting for the moves. They go on after an interruption, and Moldau's controller removes their "
+        "throttle");
+    TRY(await_reassignments(session_, throttled_, options_.throttle, former_rates_));
     check_targets_reached();
     return log_dir_brokers_.empty() ? Status() : await_log_dir_moves(session_, std::move(log_dirs_));
   }
@@ -335,7 +362,7 @@ class ReassignmentStart {
     const auto view = read_assignments(cluster_);
     if (!view) return;
     MoveTargets misplaced;
-    const auto rest = plan_moves(view->targets(), view->brokers, wish_of(options_),
+    const auto rest = plan_moves(view->targets(), view->brokers, wish_of(options_, planned_.cordoned),
                                  planned_.samples ? &*planned_.samples : nullptr);
     for (const Move& move : rest ? std::span(rest->moves) : std::span<const Move>())
       misplaced[{move.topic, move.partition}];
@@ -361,7 +388,8 @@ class ReassignmentStart {
   Cluster& cluster_;
   const PlanOptions& options_;
   PlannedMoves planned_;
-  MoveTargets targets_;
+  MoveTargets targets_, throttled_;
+  std::map<int32_t, ThrottleKeys> former_rates_;
   std::map<ReplicaId, std::string> log_dirs_;  // of the partitions whose reassignment is accepted
   std::set<int32_t> log_dir_brokers_;
 };
@@ -502,9 +530,11 @@ void add_reassign_actions(CommandLine& line) {
   CLI::App& start_app = line.add("start", "move replicas; this replaces a partition's running reassignment",
                                  [started](Session& s) { return ReassignmentStart(s, *started).run(); });
   add_plan_options(start_app, *started);
-  add_size_option(start_app, "--throttle", started->throttle,
-                  "limit the moves to this many bytes per second on each broker, as in 50MB; waits, then "
-                  "removes the limit");
+  add_size_option(
+      start_app, "--throttle", started->throttle,
+      "limit the moves to this many bytes per second on each broker, as in 50MB, and wait for them");
+  start_app.add_flag("-y,--yes", started->yes,
+                     "do not ask before lowering the replication factor of all topics; a script needs this");
   line.add("wait", "wait until no reassignment runs, then remove the replication throttles", wait_for_moves);
   line.add("list", "list the running reassignments", list_reassignments);
   auto file = std::make_shared<std::string>();

@@ -16,24 +16,17 @@ namespace moldau::cli {
 namespace {
 
 // Such a broker looks idle, and would otherwise get the most.
-void close_demoted_and_cordoned(Session& session, ReplicaUsage& usage) {
-  std::vector<ConfigResource> resources{{ConfigKind::kBroker, ""}};
-  for (const auto& entry : usage.disks)
-    resources.push_back({ConfigKind::kBroker, std::to_string(entry.first)});
-  const auto configs = describe_configs(
-      session.cluster, resources, {std::vector<std::string_view>{kDemotedBrokers, "cordoned.log.dirs"}});
-  if (!configs ||
-      std::ranges::any_of(*configs, [](const ResourceConfigs& each) { return each.error.has_value(); }))
-    return session.warn(
-        "cannot read the brokers' configurations, so demoted and cordoned ones may get replicas");
-  for (size_t i = 0; i < resources.size(); ++i) {
-    for (const ConfigEntry& entry : (*configs)[i].entries) {
-      if (!entry.value || config::trim(*entry.value).empty()) continue;
-      for (const std::string_view id :
-           config::split_list(entry.name == kDemotedBrokers ? *entry.value : resources[i].name))
-        if (usage.disks.erase(static_cast<int32_t>(config::parse_integer(id).value_or(-1))) > 0)
-          session.warn(fmt::format("broker {} gets no replicas, because of {}", id, entry.name));
-    }
+void close_demoted_brokers(Session& session, ReplicaUsage& usage) {
+  const std::vector<ConfigResource> defaults{{ConfigKind::kBroker, ""}};
+  const auto configs =
+      describe_configs(session.cluster, defaults, {std::vector<std::string_view>{kDemotedBrokers}});
+  if (!configs || configs->front().error)
+    return session.warn("cannot read the brokers' configurations, so demoted ones may get replicas");
+  for (const ConfigEntry& entry : configs->front().entries) {
+    const std::string ids = entry.value.value_or("");
+    for (const std::string_view id : config::split_list(ids))
+      if (usage.disks.erase(static_cast<int32_t>(config::parse_integer(id).value_or(-1))) > 0)
+        session.warn(fmt::format("broker {} gets no replicas, because of {}", id, entry.name));
   }
 }
 
@@ -75,7 +68,7 @@ LoadSamples measure_load(Session& session, const LoadOptions& options) {
     samples.seconds = static_cast<double>(to_ms(cluster.wire().now() - began)) / 1000;
     samples.before = std::exchange(samples.now, read());
   }
-  if (!options.measures.empty()) close_demoted_and_cordoned(session, samples.now);
+  if (!options.measures.empty()) close_demoted_brokers(session, samples.now);
   if (samples.lacks_counters())
     session.warn(
         "some brokers run Apache Kafka or an older Moldau; only the growth of their logs counts as traffic");

@@ -34,11 +34,23 @@ struct Session {
   std::function<Status(const std::string& path, const std::function<Status(Cluster&)>& use)>
       with_other_cluster;
 
+  // Waits until `out` is no longer in a pipe. False: the reader has left first, or `stop` holds. Null: `out` is no pipe.
+  std::function<bool(const std::function<bool()>& stop)> await_reader;
+
   int exit_code = kDone;
   // One thing of several failed: a line on standard error; the others go on.
   void failed(const Error& error);
   // A line on standard error that does not change the exit code.
   void warn(std::string_view message);
+  Warn warner() {
+    return [this](const std::string& line) { warn(line); };
+  }
+  // For a node that is left out: only a warning if it lacks the feature, and otherwise a failure.
+  std::function<void(const Error&)> skipper() {
+    return [this](const Error& error) {
+      error.code == ErrorCode::kUnsupportedVersion ? warn(error.message) : failed(error);
+    };
+  }
   // Warns, for each broker, that `missing` is not in the output.
   void warn_unresponsive(const std::set<BrokerId>& brokers, std::string_view missing);
   // On standard error, so that the output has the same form as that of a real run.
@@ -53,6 +65,9 @@ struct Session {
   void conclude(std::string_view sentence);
   // Asks on standard error. Only "y" and "yes" agree.
   bool confirm(std::string_view question);
+  // Before a change that destroys more than the command names. Shows the losses, if there are any. Without `yes` it asks at a
+  // terminal, and refuses in a script.
+  Status allow(std::span<const std::string> losses, bool yes);
 };
 
 // Does the work and prints its result. An error ends the command; failed() lets it go on.

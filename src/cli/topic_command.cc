@@ -5,17 +5,15 @@
 #include <charconv>
 
 #include "cli/commands.h"
-#include "cli/holds/segment_holds.h"
 #include "client/topics.h"
-#include "metadata/topic_names.h"
 #include "operations/admin/config_keys.h"
 #include "operations/admin/configs.h"
 #include "operations/admin/reassignments.h"
 #include "operations/admin/replica_lag.h"
 #include "operations/admin/replica_usage.h"
-#include "protocol/messages/create_partitions.h"
-#include "protocol/messages/create_topics.h"
-#include "protocol/messages/delete_topics.h"
+#include "operations/admin/topic_changes.h"
+#include "operations/admin/topic_summaries.h"
+#include "operations/storage/segment_holds.h"
 
 namespace moldau::cli {
 namespace {
@@ -24,14 +22,9 @@ bool is_unknown(const TopicInfo& topic) {
   return topic.error == ErrorCode::kUnknownTopicOrPartition;
 }
 
-// A placeholder keeps the place of a replica that no active broker could take (KIP-409).
-bool is_vacant(int32_t replica) {
-  return replica < 0;
-}
-
 int64_t count_placeholders(const TopicInfo& topic) {
   int64_t count = 0;
-  for (const PartitionInfo& p : topic.partitions) count += std::ranges::count_if(p.replicas, is_vacant);
+  for (const PartitionInfo& p : topic.partitions) count += client::count_placeholders(p);
   return count;
 }
 
@@ -70,60 +63,50 @@ Result<std::vector<std::vector<int32_t>>> parse_replicas(std::string_view text) 
   }
 }
 
-Result<protocol::CreateTopicsRequest> create_request(const Session& session, const CreateOptions& options) {
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = session.cluster.timeout_ms();
-  request.validate_only = options.dry_run;
-  for (const std::string& name : options.names) {
-    auto& topic = request.topics.emplace_back();
-    topic.name = name;
-    topic.num_partitions = options.partitions;
-    topic.replication_factor = static_cast<int16_t>(options.replication_factor);
-    if (!options.replicas.empty()) {
-      TRY_ASSIGN(const auto replicas, parse_replicas(options.replicas));
-      topic.num_partitions = topic.replication_factor = -1;
-      for (size_t i = 0; i < replicas.size(); ++i)
-        topic.assignments.push_back({static_cast<int32_t>(i), replicas[i]});
-    }
-    for (const std::string& config : options.configs) {
-      TRY_ASSIGN(const auto pair, split_pair("--config", config));
-      topic.configs.push_back({pair.first, pair.second});
-    }
+Result<std::vector<NewTopic>> new_topics(const CreateOptions& options) {
+  NewTopic topic{"", options.partitions, options.replication_factor};
+  if (!options.replicas.empty()) {
+    TRY_ASSIGN(topic.replicas, parse_replicas(options.replicas));
   }
-  return request;
+  for (const std::string& config : options.configs) {
+    TRY_ASSIGN(const auto pair, split_pair("--config", config));
+    topic.configs.emplace_back(pair.first, pair.second);
+  }
+  std::vector<NewTopic> topics;
+  for (const std::string& name : options.names) topics.emplace_back(topic).name = name;
+  return topics;
 }
 
 Status create(Session& session, const CreateOptions& options) {
   if (!options.dry_run)
     expect_new_partitions(session.cluster, std::ssize(options.names) * options.partitions);
-  TRY_ASSIGN(const auto request, create_request(session, options));
-  for (const auto& given : request.topics.front().configs)
-    if (const auto warning = unknown_key_warning(ConfigKind::kTopic, given.name)) session.warn(*warning);
+  TRY_ASSIGN(const auto topics, new_topics(options));
+  for (const auto& given : topics.front().configs)
+    if (const auto warning = unknown_key_warning(ConfigKind::kTopic, given.first)) session.warn(*warning);
   if (options.dry_run) TRY(session.cluster.learn_brokers());
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+  TRY_ASSIGN(const auto outcomes, create_topics(session.cluster, topics, options.dry_run));
   Table table{"topics", {"topic", "id", "partitions", "replication_factor"}, {}};
   std::vector<std::string> created;
   std::string layout;  // the same for all topics
-  for (const auto& topic : reply->topics) {
-    const bool there = static_cast<ErrorCode>(topic.error_code) == ErrorCode::kTopicAlreadyExists;
-    if (there && options.if_not_exists) continue;
+  for (const TopicOutcome& topic : outcomes) {
+    if (topic.is(ErrorCode::kTopicAlreadyExists) && options.if_not_exists) continue;
     if (topic.error_code != 0) {
       session.failed(answer_error(topic.name, topic.error_code, topic.error_message));
       continue;
     }
     created.emplace_back(topic.name);
-    if (topic.num_partitions > 0)
-      layout = fmt::format(" with {} and replication factor {}",
-                           count_phrase(topic.num_partitions, "partition"), topic.replication_factor);
+    if (topic.partitions > 0)
+      layout = fmt::format(" with {} and replication factor {}", count_phrase(topic.partitions, "partition"),
+                           topic.replication_factor);
     if (const auto active = std::ssize(session.cluster.brokers());
         options.dry_run && options.replicas.empty() && topic.replication_factor > active)
       session.warn(
           fmt::format("{} would have placeholder replicas: replication factor {} exceeds the number of "
                       "active brokers, {}",
                       topic.name, topic.replication_factor, active));
-    table.rows.push_back({topic.name, topic.topic_id.is_zero() ? Cell() : Cell(topic.topic_id.text()),
-                          topic.num_partitions < 0 ? Cell() : Cell(topic.num_partitions),
-                          topic.replication_factor < 0 ? Cell() : Cell(int32_t{topic.replication_factor})});
+    table.rows.push_back({topic.name, topic.id.is_zero() ? Cell() : Cell(topic.id.text()),
+                          topic.partitions < 0 ? Cell() : Cell(topic.partitions),
+                          topic.replication_factor < 0 ? Cell() : Cell(topic.replication_factor)});
   }
   if (!options.dry_run)
     warn_of_placeholders(session, wait_until_shown(session.cluster, created, std::not_fn(is_unknown)));
@@ -145,36 +128,26 @@ ReplicaUsage sizes_with_warnings(Session& session) {
   return usage;
 }
 
-// Of one replica of each partition. Unknown if one of them is.
-std::optional<int64_t> topic_size(const ReplicaUsage& usage, const TopicInfo& topic) {
-  int64_t total = 0;
-  for (const PartitionInfo& partition : topic.partitions) {
-    const auto size = usage.size_of(topic.name, partition);
-    if (!size) return std::nullopt;
-    total += *size;
-  }
-  return total;
-}
-
 struct TopicListOptions {
   bool exclude_internal = false, sizes = false;
 };
 
 Status list(Session& session, const TopicListOptions& options) {
   TRY_ASSIGN(const auto topics, all_topics(session.cluster));
-  const auto factors = replication_factors(session.cluster, topics, {});
+  const TopicSummaries summaries = summarize_topics(
+      session.cluster, topics, options.sizes ? std::optional(session.cluster.timeout()) : std::nullopt);
+  for (const auto& [broker, error] : summaries.failures)
+    session.warn("sizes are missing from " + error.message);
   Table table{"topics", {"topic", "partitions", "replication_factor", "internal"}, {}};
-  const ReplicaUsage usage = options.sizes ? sizes_with_warnings(session) : ReplicaUsage();
   if (options.sizes) table.columns.insert(table.columns.end(), {"size", "size_of_all_replicas"});
-  for (const TopicInfo& topic : topics) {
-    if (topic.internal && options.exclude_internal) continue;
-    const size_t replicas = factors.at(topic.name);
-    table.rows.push_back({topic.name, static_cast<int64_t>(topic.partitions.size()),
-                          static_cast<int64_t>(replicas), topic.internal});
-    if (!options.sizes) continue;
-    table.rows.back().push_back(size_cell(topic_size(usage, topic)));
-    table.rows.back().push_back(
-        size_cell(usage.sum(topic.name, topic.partitions, &ReplicaUsage::Replica::partition_size)));
+  for (size_t i = 0; i < topics.size(); ++i) {
+    const TopicSummary& summary = summaries.topics[i];
+    if (summary.internal && options.exclude_internal) continue;
+    table.rows.push_back({topics[i].name, static_cast<int64_t>(topics[i].partitions.size()),
+                          summary.replication_factor, summary.internal});
+    if (options.sizes)
+      table.rows.back().insert(table.rows.back().end(),
+                               {size_cell(summary.size), size_cell(summary.size_of_all_replicas)});
   }
   if (options.sizes)
     std::ranges::stable_sort(table.rows, std::greater(), [](const std::vector<Cell>& row) {
@@ -285,7 +258,7 @@ Status describe(Session& session, const DescribeOptions& options) {
     Description d;
     d.fields = {{"topic", topic.name},
                 {"id", topic.id.is_zero() ? Cell() : Cell(topic.id.text())},
-                {"internal", topic.internal},
+                {"internal", topic.internal || is_system_topic(topic.name)},
                 {"partition_count", static_cast<int64_t>(topic.partitions.size())},
                 {"replication_factor", static_cast<int64_t>(replicas)},
                 {session.format == Format::kJson ? "vacant_replicas" : "placeholders",
@@ -314,15 +287,12 @@ struct AlterOptions {
 Status alter(Session& session, const AlterOptions& options) {
   if (!options.dry_run)
     expect_new_partitions(session.cluster, std::ssize(options.names) * options.partitions);
-  protocol::CreatePartitionsRequest request;
-  request.timeout_ms = session.cluster.timeout_ms();
-  request.validate_only = options.dry_run;
-  for (const std::string& name : options.names)
-    request.topics.push_back({name, options.partitions, std::nullopt});
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+  std::vector<std::pair<std::string, int32_t>> wanted;
+  for (const std::string& name : options.names) wanted.emplace_back(name, options.partitions);
+  TRY_ASSIGN(const auto outcomes, grow_topics(session.cluster, wanted, options.dry_run));
   Table table{"topics", {"topic", "partitions"}, {}};
   std::vector<std::string> grown;
-  for (const auto& topic : reply->results) {
+  for (const TopicOutcome& topic : outcomes) {
     if (topic.error_code != 0)
       session.failed(answer_error(topic.name, topic.error_code, topic.error_message));
     else
@@ -346,42 +316,19 @@ struct DeleteOptions {
   bool if_exists = false, yes = false;
 };
 
-// Without a terminal there is only a warning, so that scripts keep working.
-Status confirm_internal_topics(Session& session, const std::vector<std::string>& names) {
-  for (const std::string& name : names) {
-    if (!is_internal_topic(name) && name != kRemoteLogMetadataTopic) continue;
-    const std::string warning =
-        fmt::format("{} is an internal topic; deleting it loses {}", name,
-                    name == kConsumerOffsetsTopic     ? "the committed offsets of all consumer groups"
-                    : name == kRemoteLogMetadataTopic ? "the list of all uploaded segments"
-                                                      : "the state of its coordinators");
-    if (!session.interactive)
-      session.warn(warning);
-    else if (!session.confirm(warning + ". Delete it?"))
-      return fail(ErrorCode::kPolicyViolation, "cancelled; no topic was deleted");
-  }
-  return {};
-}
-
 Status remove(Session& session, const DeleteOptions& options) {
-  if (!options.yes) TRY(confirm_internal_topics(session, options.names));
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = session.cluster.timeout_ms();
-  for (const std::string& name : options.names) {
-    request.topics.push_back({name, {}});
-    request.topic_names.push_back(name);
-  }
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+  TRY(session.allow(losses_by_deletion(options.names), options.yes));
+  std::vector<std::pair<std::string, Uuid>> wanted;
+  for (const std::string& name : options.names) wanted.emplace_back(name, Uuid());
+  TRY_ASSIGN(const auto outcomes, delete_topics(session.cluster, wanted));
   Table table{"topics", {"topic"}, {}};
   std::vector<std::string> deleted;
-  for (const auto& topic : reply->responses) {
-    const std::string_view name = topic.name.value_or("");
-    const bool gone = static_cast<ErrorCode>(topic.error_code) == ErrorCode::kUnknownTopicOrPartition;
-    if (gone && options.if_exists) continue;
+  for (const TopicOutcome& topic : outcomes) {
+    if (topic.is(ErrorCode::kUnknownTopicOrPartition) && options.if_exists) continue;
     if (topic.error_code != 0)
-      session.failed(answer_error(name, topic.error_code, topic.error_message));
+      session.failed(answer_error(topic.name, topic.error_code, topic.error_message));
     else
-      table.rows.push_back({deleted.emplace_back(name)});
+      table.rows.push_back({deleted.emplace_back(topic.name)});
   }
   wait_until_shown(session.cluster, deleted, is_unknown);
   session.conclude(fmt::format("Deleted {}.", names_phrase("topic", deleted)), table);
@@ -445,8 +392,7 @@ void add_topic_actions(CommandLine& line) {
                            [options](Session& s) { return remove(s, *options); });
   app.add_option("TOPIC", options->names, "topic names")->required();
   app.add_flag("--if-exists", options->if_exists, "do not fail if a topic does not exist");
-  app.add_flag("-y,--yes", options->yes,
-               "delete internal topics without asking; the question is asked only at a terminal");
+  app.add_flag("-y,--yes", options->yes, "also delete internal topics; a script needs this for them");
 }
 
 }  // namespace moldau::cli

@@ -6,6 +6,7 @@
 
 #include "cli/shell/context_store.h"
 #include "client/socket_wire.h"
+#include "cmd/output_pipe.h"
 #include "cmd/read_file.h"
 #include "cmd/stop_signal.h"
 #include "cmd/version.h"
@@ -66,6 +67,7 @@ int run_client(const cli::ClientCommand& command, std::span<const std::string> a
         TRY_ASSIGN(auto resolved, resolve_client_providers(given));
         return std::move(resolved.properties);
       },
+      .await_reader = output_pipe_waiter(),
   };
   return cli::run_client_command(command, args, surroundings);
 }

@@ -72,6 +72,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/reassignments", start_reassignments, kRestricted},
     {"POST", "/reassignments/plan", plan_reassignments},
     {"POST", "/reassignments/cancel", cancel_reassignments, kRestricted},
+    {"PUT", "/reassignments/throttle", change_throttle, kRestricted},
     {"DELETE", "/reassignments/throttle", remove_throttle, kRestricted},
 };
 

@@ -107,6 +107,11 @@ def test_includes_are_held_to_the_layers(path, header, finding):
     assert [finding in each for each in findings] == [True] * bool(finding)
 
 
+def test_commands_leave_requests_to_operations():
+    findings = check_layers("protocol\ncli uses protocol\n", {"cli/new.cc": '#include "protocol/messages/metadata.h"'})
+    assert ["src/operations" in each for each in findings] == [True]
+
+
 def test_methods_are_counted_across_files():
     half = "const A::B& A::get() {\n  A::call();\n}\n" * 20
     assert check_class_sizes({"a/1.cc": half, "a/2.cc": half}) == []

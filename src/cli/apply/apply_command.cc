@@ -18,6 +18,7 @@
 #include "cli/security/option_checks.h"
 #include "cli/security/password_input.h"
 #include "operations/access/unmatched.h"
+#include "operations/admin/config_risks.h"
 
 namespace moldau::cli {
 namespace {
@@ -44,8 +45,8 @@ class FileApplier {
     schemas_.add_rows(table);
     add_removals(surplus_, table);
     const SpecChanges planned = changes_;
+    if (!options_.check) TRY(confirm_losses(table));
     if (options_.writes()) {
-      TRY(confirm_removals(table));
       TRY(write(wanted));
       await(planned.missing);
       await_other_brokers(planned.missing);
@@ -156,13 +157,17 @@ class FileApplier {
     return errors;
   }
 
-  Status confirm_removals(const Table& table) {
-    if (options_.yes || (surplus_.users.empty() && surplus_.acls.empty() && surplus_.quotas.empty()))
-      return {};
-    print(session_.out, session_.format, table);
-    is_shown_ = true;
-    if (!session_.interactive) return invalid_request("nothing was changed. Add --yes to make these changes");
-    return session_.confirm("Make these changes?") ? Status() : invalid_config("nothing was changed");
+  Status confirm_losses(const Table& table) {
+    std::vector<ResourceChanges> wanted;
+    for (const auto& [name, resource] : changes_.missing.resources)
+      if (!resource.is_new) wanted.push_back(config_changes(name, resource));
+    TRY_ASSIGN(std::vector<std::string> losses, losses_of_records(cluster_, wanted, session_.wall_ms()));
+    const bool agrees = options_.yes || !options_.writes();
+    if (!agrees && !(surplus_.users.empty() && surplus_.acls.empty() && surplus_.quotas.empty()))
+      losses.emplace_back("--prune removes the users, ACLs and quotas that the table lists");
+    is_shown_ = !agrees && !losses.empty();
+    if (is_shown_) print(session_.out, session_.format, table);
+    return session_.allow(losses, agrees);
   }
 
   Status write(const ClusterSpec& wanted) {
@@ -306,7 +311,8 @@ void add_apply_options(CommandLine& line) {
       ->check(refuse_empty_value)
       ->allow_extra_args(false)
       ->needs(prune);
-  app.add_flag("-y,--yes", options->yes, "do not ask before removing anything");
+  app.add_flag("-y,--yes", options->yes,
+               "do not ask before removing anything, or before a change that deletes records");
   app.add_flag("--update-passwords", options->update_passwords,
                "set the passwords also where they are the same, which makes their clients connect again");
 }

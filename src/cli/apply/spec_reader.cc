@@ -9,7 +9,6 @@
 #include "config/keys.h"
 #include "operations/admin/overview.h"
 #include "operations/admin/reassignments.h"
-#include "protocol/messages/list_config_resources.h"
 
 namespace moldau::cli {
 namespace {
@@ -75,13 +74,9 @@ class SpecReader {
   }
 
   Status add_named_configs() {
-    const protocol::ListConfigResourcesRequest request{
-        {std::to_underlying(ConfigKind::kGroup), std::to_underlying(ConfigKind::kClientMetrics)}};
-    TRY_ASSIGN(const auto reply, cluster_.ask(request, {1, 1}));
-    if (reply->error_code != 0)
-      return std::unexpected(answer_error("the configured groups", reply->error_code));
-    for (const auto& each : reply->config_resources)
-      spec.resources[{ConfigKind{each.resource_type}, std::string(each.resource_name)}] = {};
+    TRY_ASSIGN(const auto resources,
+               list_config_resources(cluster_, {ConfigKind::kGroup, ConfigKind::kClientMetrics}));
+    for (const auto& [kind, name] : resources) spec.resources[{kind, name}] = {};
     return {};
   }
 

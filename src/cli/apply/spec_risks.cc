@@ -11,6 +11,7 @@
 #include "metadata/backup/cleanup_pause.h"
 #include "operations/access/unmatched.h"
 #include "operations/admin/config_keys.h"
+#include "operations/admin/config_risks.h"
 
 namespace moldau::cli {
 namespace {
@@ -93,31 +94,6 @@ std::optional<std::string> former_value(const SpecResource& resource, std::strin
     if (const auto count = value_in_force(resource, other))
       return std::to_string(std::clamp<int64_t>(integer_or(count, -1) * unit_ms, -1, INT64_MAX));
   return std::nullopt;
-}
-
-// A negative limit is none.
-uint64_t as_limit(const std::string& text) {
-  return static_cast<uint64_t>(std::max<int64_t>(integer_or(text, -1), -1));
-}
-
-// Empty if the change weakens nothing.
-std::string_view loss_by_change(std::string_view key, const std::string& before, const std::string& after) {
-  if (key == kMinInsyncKey || key == kQuorumAcksKey)
-    return integer_or(after, INT64_MAX) < integer_or(before, 0)
-               ? "acks=all may then accept records with fewer copies"
-               : "";
-  if (key.starts_with("unclean."))
-    return config::parse_boolean(after) == true && config::parse_boolean(before) == false
-               ? "an election may then lose acknowledged records"
-               : "";
-  if (key.contains("flush."))
-    return as_limit(after) > as_limit(before) ? "a power loss may then lose more records" : "";
-  if (key.contains("retention."))
-    return as_limit(after) < as_limit(before) ? "records beyond the new limit will be deleted" : "";
-  const auto is_new_policy = [&](std::string_view policy) { return !before.contains(policy); };
-  return key.ends_with("cleanup.policy") && std::ranges::any_of(config::split_list(after), is_new_policy)
-             ? "the new policy deletes records that the old one keeps"
-             : "";
 }
 
 // ---- placement

@@ -8,10 +8,8 @@
 #include "cli/quota/quota_command.h"
 #include "cli/usage/needed_acls.h"
 #include "metadata/features.h"
-#include "protocol/messages/create_partitions.h"
-#include "protocol/messages/create_topics.h"
-#include "protocol/messages/describe_cluster.h"
-#include "protocol/messages/incremental_alter_configs.h"
+#include "operations/admin/overview.h"
+#include "operations/admin/topic_changes.h"
 
 namespace moldau::cli {
 namespace {
@@ -77,19 +75,15 @@ class SpecWriter {
          operation);
   }
 
-  // A broker must get the request for its own configuration.
   Status configure(const Batch& batch) {
-    protocol::IncrementalAlterConfigsRequest request{.validate_only = !passwords_};
-    for (const Entry* entry : batch) {
-      request.resources.push_back({std::to_underlying(entry->first.first), entry->first.second, {}});
-      for (const auto& [key, setting] : entry->second.config)
-        request.resources.back().configs.push_back(
-            {key, std::to_underlying(config::Operation::kSet), setting.value});
+    std::vector<ResourceChanges> wanted;
+    for (const Entry* entry : batch) wanted.push_back(config_changes(entry->first, entry->second));
+    TRY_ASSIGN(const auto outcomes, alter_configs(cluster_, wanted, !passwords_));
+    for (size_t i = 0; i < outcomes.size(); ++i) {
+      if (!outcomes[i].is_answered)
+        return fail(ErrorCode{outcomes[i].error_code}, outcomes[i].error_message.value_or(""));
+      note(wanted[i].resource.kind, wanted[i].resource.name, outcomes[i], "AlterConfigs");
     }
-    TRY_ASSIGN(const auto broker, broker_of({batch.front()->first.first, batch.front()->first.second}));
-    TRY_ASSIGN(const auto reply, broker ? cluster_.ask_broker(*broker, request) : cluster_.ask(request));
-    for (const auto& result : reply->responses)
-      note(ConfigKind{result.resource_type}, result.resource_name, result, "AlterConfigs");
     return {};
   }
 
@@ -117,17 +111,14 @@ class SpecWriter {
 
   Status create_topics() {
     for (const Batch& batch : batches([](const Entry& e) { return e.second.is_new; })) {
-      protocol::CreateTopicsRequest request{.timeout_ms = cluster_.timeout_ms(),
-                                            .validate_only = !passwords_};
+      std::vector<NewTopic> topics;
       for (const Entry* entry : batch) {
-        const ClusterSpec::Resource& topic = entry->second;
-        request.topics.push_back(
-            {entry->first.second, topic.partitions, static_cast<int16_t>(topic.replication_factor)});
-        for (const auto& [key, setting] : topic.config)
-          request.topics.back().configs.push_back({key, setting.value});
+        topics.push_back({entry->first.second, entry->second.partitions, entry->second.replication_factor});
+        for (const auto& [key, setting] : entry->second.config)
+          topics.back().configs.emplace_back(key, setting.value);
       }
-      TRY_ASSIGN(const auto reply, cluster_.ask(request));
-      for (const auto& result : reply->topics) note(ConfigKind::kTopic, result.name, result, "Create");
+      TRY_ASSIGN(const auto outcomes, client::create_topics(cluster_, topics, !passwords_));
+      for (const TopicOutcome& result : outcomes) note(ConfigKind::kTopic, result.name, result, "Create");
     }
     return {};
   }
@@ -135,12 +126,10 @@ class SpecWriter {
   Status add_partitions() {
     for (const Batch& batch :
          batches([](const Entry& e) { return !e.second.is_new && e.second.partitions > 0; })) {
-      protocol::CreatePartitionsRequest request{.timeout_ms = cluster_.timeout_ms(),
-                                                .validate_only = !passwords_};
-      for (const Entry* entry : batch)
-        request.topics.push_back({entry->first.second, entry->second.partitions, std::nullopt});
-      TRY_ASSIGN(const auto reply, cluster_.ask(request));
-      for (const auto& result : reply->results) note(ConfigKind::kTopic, result.name, result, "Alter");
+      std::vector<std::pair<std::string, int32_t>> topics;
+      for (const Entry* entry : batch) topics.emplace_back(entry->first.second, entry->second.partitions);
+      TRY_ASSIGN(const auto outcomes, grow_topics(cluster_, topics, !passwords_));
+      for (const TopicOutcome& result : outcomes) note(ConfigKind::kTopic, result.name, result, "Alter");
     }
     return {};
   }
@@ -158,13 +147,8 @@ class SpecWriter {
 
   // The requests for users and ACLs cannot be validated, but their permission can.
   Status check_may_grant() {
-    TRY_ASSIGN(const auto reply,
-               cluster_.ask(protocol::DescribeClusterRequest{.include_cluster_authorized_operations = true}));
-    if (reply->error_code != 0)
-      return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
-    if ((reply->cluster_authorized_operations &
-         (1 << std::to_underlying(authorizer::AclOperation::kAlter))) != 0)
-      return {};
+    TRY_ASSIGN(const int32_t allowed, cluster_operations(cluster_));
+    if ((allowed & (1 << std::to_underlying(authorizer::AclOperation::kAlter))) != 0) return {};
     return error_at_line(spec_.users.empty() ? spec_.acls.begin()->second : spec_.users.begin()->second.line,
                          "users and ACLs need the permission Alter on the cluster");
   }
@@ -216,6 +200,13 @@ class SpecWriter {
 };
 
 }  // namespace
+
+ResourceChanges config_changes(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& resource) {
+  ResourceChanges wanted{{name.first, name.second}, {}};
+  for (const auto& [key, setting] : resource.config)
+    wanted.changes.push_back({key, config::Operation::kSet, setting.value});
+  return wanted;
+}
 
 std::vector<Error> validate_spec(Cluster& cluster, const ClusterSpec& missing) {
   return SpecWriter(cluster, missing, nullptr).run();

@@ -11,4 +11,6 @@ std::vector<Error> validate_spec(Cluster& cluster, const ClusterSpec& missing);
 // Stops after the first kind of request that fails.
 std::vector<Error> write_spec(Cluster& cluster, const ClusterSpec& missing, const Passwords& passwords);
 
+ResourceChanges config_changes(const ClusterSpec::ResourceName& name, const ClusterSpec::Resource& resource);
+
 }  // namespace moldau::cli

@@ -174,13 +174,11 @@ sasl.jaas.config={login}
 schema.registry.url={registry}
 schema.registry.ssl.truststore.type=PEM
 schema.registry.ssl.truststore.location={authority}
-basic.auth.credentials.source=USER_INFO
-basic.auth.user.info={user}:{password}
+basic.auth.credentials.source=SASL_INHERIT
 )",
       fmt::arg("servers", layout.bootstrap_servers()), fmt::arg("authority", as_property(authority)),
       fmt::arg("login", scram_login(kInitAdmin, password)),
-      fmt::arg("registry", layout.addresses("https://", kInitRegistryPort)), fmt::arg("user", kInitAdmin),
-      fmt::arg("password", as_property(password)));
+      fmt::arg("registry", layout.addresses("https://", kInitRegistryPort)));
 }
 
 std::string librdkafka_properties(const ClusterLayout& layout, const std::string& authority,

@@ -11,8 +11,7 @@
 #include "config/keys.h"
 #include "config/value.h"
 #include "operations/admin/configs.h"
-#include "protocol/messages/describe_quorum.h"
-#include "protocol/messages/list_config_resources.h"
+#include "protocol/api_info.h"
 
 namespace moldau::cli {
 namespace {
@@ -32,13 +31,13 @@ class FactReader {
     for (const auto& feature : versions->message.finalized_features)
       facts_.features[std::string(feature.name)] = feature.max_version_level;
     for (const auto& api : versions->message.api_keys)
-      apis_.insert(static_cast<protocol::ApiKey>(api.api_key));
-    facts_.uses_zookeeper = !apis_.contains(protocol::DescribeQuorumRequest::kApiKey);
+      if (const protocol::ApiInfo* known = protocol::find_api(api.api_key)) apis_.insert(known->name);
+    facts_.uses_zookeeper = !apis_.contains("DescribeQuorum");
     if (facts_.uses_zookeeper) return std::move(facts_);
 
     note("the brokers' configurations", read_brokers());
     note("the topics' configurations", read_tiered_topics());
-    if (apis_.contains(protocol::ListConfigResourcesRequest::kApiKey))  // without it, there are none
+    if (apis_.contains("ListConfigResources"))  // without it, there are none
       note("the telemetry subscriptions", read_subscriptions());
     return std::move(facts_);
   }
@@ -116,20 +115,15 @@ class FactReader {
   }
 
   Status read_subscriptions() {
-    protocol::ListConfigResourcesRequest request;  // version 0 has no filter, and lists only subscriptions
-    request.resource_types = {static_cast<int8_t>(ConfigKind::kClientMetrics)};
-    TRY_ASSIGN(const auto reply, cluster_.ask(request));
-    for (const auto& resource : reply->config_resources)
-      facts_.telemetry_subscriptions.emplace_back(resource.resource_name);
+    TRY_ASSIGN(const auto resources, list_config_resources(cluster_, {ConfigKind::kClientMetrics}));
+    for (const ConfigResource& resource : resources) facts_.telemetry_subscriptions.push_back(resource.name);
     std::ranges::sort(facts_.telemetry_subscriptions);
-    if (reply->error_code != 0)
-      return std::unexpected(answer_error("ListConfigResources", reply->error_code));
     return {};
   }
 
   Cluster& cluster_;
   const SettingsCheck& check_settings_;
-  std::set<protocol::ApiKey> apis_;
+  std::set<std::string_view> apis_;
   MigrationFacts facts_;
 };
 

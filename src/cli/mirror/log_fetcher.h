@@ -3,8 +3,9 @@
 // A partition's first fetch also asks for the first records of the later partitions with the same leader. So a distant cluster with
 // thousands of small partitions does not cost a round trip for each. It keeps at most one response for each leader and isolation level.
 #pragma once
-#include "cli/mirror/cluster_facts.h"
+#include "cli/mirror/mirror_session.h"
 #include "client/aborted_filter.h"
+#include "operations/mirror/cluster_facts.h"
 
 namespace moldau::cli {
 

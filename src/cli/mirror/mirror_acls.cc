@@ -1,9 +1,10 @@
 #include <algorithm>
 
-#include "cli/mirror/cluster_facts.h"
 #include "cli/mirror/mirror_checks.h"
+#include "cli/mirror/mirror_session.h"
 #include "operations/access/acls.h"
-#include "protocol/messages/describe_user_scram_credentials.h"
+#include "operations/access/users.h"
+#include "operations/mirror/cluster_facts.h"
 
 namespace moldau::cli {
 namespace {
@@ -28,21 +29,12 @@ Status change_mirrored_acls(Cluster& cluster, const std::vector<StandardAcl>& ac
   return changes.failures.empty() ? Status() : std::unexpected(changes.failures.front());
 }
 
-Result<std::set<std::string>> scram_user_names(Cluster& cluster) {
-  TRY_ASSIGN(const auto reply,
-             cluster.ask(protocol::DescribeUserScramCredentialsRequest{.users = std::nullopt}));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("the SCRAM users", reply->error_code, reply->error_message));
-  std::set<std::string> names;
-  for (const auto& result : reply->results) names.emplace(result.user);
-  return names;
-}
-
 Result<std::vector<std::string>> missing_scram_users(Cluster& source, Cluster& local) {
-  TRY_ASSIGN(const auto theirs, scram_user_names(source));
-  TRY_ASSIGN(const auto ours, scram_user_names(local));
+  TRY_ASSIGN(const Users theirs, find_users(source, {}));
+  TRY_ASSIGN(const Users ours, find_users(local, {}));
   std::vector<std::string> missing;
-  std::ranges::set_difference(theirs, ours, std::back_inserter(missing));
+  for (const auto& entry : theirs)
+    if (!ours.contains(entry.first)) missing.push_back(entry.first);
   return missing;
 }
 

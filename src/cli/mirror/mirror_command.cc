@@ -8,7 +8,7 @@
 #include "cli/mirror/mirror_checks.h"
 #include "cli/mirror/mirror_ending.h"
 #include "cli/mirror/mirror_views.h"
-#include "protocol/messages/update_features.h"
+#include "operations/admin/feature_levels.h"
 
 namespace moldau::cli {
 namespace {
@@ -67,11 +67,8 @@ void warn_about_topics(Session& session, const MirrorStatus& status) {
 }
 
 Status enable_mirrors(Session& session) {
-  protocol::UpdateFeaturesRequest request;
-  request.feature_updates.push_back({.feature = kMirrorFeature, .max_version_level = 1});
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request, {2, 2}));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
+  const FeatureUpdate update{std::string(kMirrorFeature), 1};
+  TRY(update_features(session.cluster, std::span(&update, 1), false));
   session.warn(fmt::format("raised {} to 1, so Kafka and older releases can no longer join this cluster",
                            kMirrorFeature));
   return {};
@@ -99,7 +96,8 @@ Status show_changed_mirror(Session& session, const MirrorScope& scope, mirror::S
 Status create_mirror(Session& session, const MirrorSetup& setup) {
   const MirrorScope scope{setup.name, {}};
   TRY_ASSIGN(config::Properties settings, given_mirror_settings(setup));
-  TRY_ASSIGN(settings[std::string(mirror::kSourceClusterId)], probe_mirror_source(session, setup.name));
+  TRY_ASSIGN(settings[std::string(mirror::kSourceClusterId)],
+             probe_mirror_source(session.cluster, setup.name, session.warner()));
   const config::Properties with_defaults = with_vendor_topics_excluded(settings, nullptr);
   Status created = alter_mirror(session.cluster, scope, "create", with_defaults);
   if (!created && created.error().code == ErrorCode::kPolicyViolation) {

@@ -4,12 +4,12 @@
 
 #include <utility>
 
-#include "cli/mirror/group_facts.h"
+#include "cli/mirror/mirror_session.h"
 #include "cli/mirror/mirror_views.h"
 #include "cli/mirror/source_watch.h"
 #include "client/topics.h"
 #include "operations/admin/configs.h"
-#include "protocol/messages/list_offsets.h"
+#include "operations/mirror/group_facts.h"
 
 namespace moldau::cli {
 namespace {
@@ -59,33 +59,6 @@ void warn_of_empty_policies(Session& session, const MirrorStatus& stopped) {
   }
 }
 
-// Below min.insync.replicas, records with acks=1 are acknowledged but stay above the high watermark.
-Status check_no_hidden_records(Cluster& source, const ClusterFacts& facts) {
-  constexpr int32_t kSeesLogEnd = -2;  // Kafka's debugging replica
-  TRY_ASSIGN(const auto topics, all_topics(source));
-  std::vector<Cluster::Ask<protocol::ListOffsetsRequest>> asks;
-  for (const auto& [name, range] : facts.ranges) {
-    const PartitionInfo* partition = find_partition(topics, name.topic, name.partition);
-    if (!partition || !partition->under_replicated()) continue;
-    asks.push_back({facts.leaders.at(name), {.replica_id = kSeesLogEnd}});
-    asks.back().request.topics.push_back({name.topic, {{name.partition, kNoLeaderEpoch.value, kLatest}}});
-  }
-  auto replies = source.ask_each<protocol::ListOffsetsRequest>(asks);
-  for (size_t i = 0; i < asks.size(); ++i) {
-    TRY_ASSIGN(const auto reply, std::move(replies[i]));
-    const auto& asked = asks[i].request.topics.front();
-    const TopicPartitionName name{std::string(asked.name), asked.partitions.front().partition_index};
-    const int64_t end = facts.ranges.at(name).end;
-    for (const auto& topic : reply->topics)
-      for (const auto& found : topic.partitions)
-        if (found.error_code != 0 || found.offset > end)
-          return fail(ErrorCode::kNotEnoughReplicas,
-                      fmt::format("{}-{} may have records from offset {} that wait for its replicas",
-                                  name.topic, name.partition, end));
-  }
-  return {};
-}
-
 class Promotion {
  public:
   Promotion(Session& session, Cluster& source, const MirrorEnding& options)
@@ -99,7 +72,7 @@ class Promotion {
     for (const std::string& group : only_here_)
       session_.warn(fmt::format(
           "group {} has offsets here that the source does not have; it will continue from them", group));
-    TRY(finish_share_groups(session_, source_, seen_));
+    TRY(finish_share_groups(session_.cluster, source_, seen_));
     TRY_ASSIGN(MirrorStatus stopped, stop_and_wait(session_, options_));
     // The source may have deleted the topics that moved earlier. A repeated command checks them all.
     for (const auto& [name, topic] : ready.topics)

@@ -1,6 +1,7 @@
 // moldau mirror promote, stop, wait and recover --recopy: the commands that end a copy, of topics or of groups.
 #pragma once
-#include "cli/mirror/mirror_status.h"
+#include "cli/mirror/mirror_session.h"
+#include "operations/mirror/mirror_status.h"
 
 namespace moldau::cli {
 

@@ -3,11 +3,12 @@
 
 #include <algorithm>
 
-#include "cli/mirror/cluster_facts.h"
 #include "cli/mirror/mirror_ending.h"
+#include "cli/mirror/mirror_session.h"
 #include "cli/mirror/mirror_views.h"
 #include "client/topics.h"
-#include "protocol/messages/delete_topics.h"
+#include "operations/admin/topic_changes.h"
+#include "operations/mirror/cluster_facts.h"
 
 namespace moldau::cli {
 namespace {
@@ -62,14 +63,12 @@ Result<std::vector<std::string>> check_recopy(Cluster& source, const MirrorStatu
 }
 
 Status delete_copies(Cluster& cluster, const MirrorStatus& status) {
-  protocol::DeleteTopicsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  for (const auto& [name, topic] : status.topics) request.topics.push_back({std::nullopt, topic.topic_id});
-  TRY_ASSIGN(const auto reply, cluster.ask(request, {6, 6}));
-  for (const auto& result : reply->responses)
+  std::vector<std::pair<std::string, Uuid>> copies;
+  for (const auto& [name, topic] : status.topics) copies.emplace_back(name, topic.topic_id);
+  TRY_ASSIGN(const auto outcomes, delete_topics(cluster, copies));
+  for (const TopicOutcome& result : outcomes)
     if (result.error_code != 0)
-      return std::unexpected(
-          answer_error(result.name.value_or("a topic"), result.error_code, result.error_message));
+      return std::unexpected(answer_error(result.name, result.error_code, result.error_message));
   return {};
 }
 

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
-#include "cli/mirror/group_facts.h"
 #include "cli/mirror/log_comparison.h"
 #include "cli/mirror/mirror_checks.h"
+#include "cli/mirror/mirror_session.h"
 #include "client/topics.h"
+#include "operations/mirror/group_facts.h"
 
 namespace moldau::cli {
 namespace {

@@ -1,6 +1,7 @@
 // moldau mirror list and describe.
 #pragma once
-#include "cli/mirror/mirror_status.h"
+#include "cli/mirror/mirror_session.h"
+#include "operations/mirror/mirror_status.h"
 
 namespace moldau::cli {
 

@@ -3,9 +3,10 @@
 
 #include <algorithm>
 
-#include "cli/mirror/group_facts.h"
 #include "cli/mirror/mirror_ending.h"
+#include "cli/mirror/mirror_session.h"
 #include "cli/mirror/source_watch.h"
+#include "operations/mirror/group_facts.h"
 
 namespace moldau::cli {
 namespace {

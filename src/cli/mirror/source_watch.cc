@@ -4,7 +4,8 @@
 
 #include <utility>
 
-#include "cli/mirror/group_facts.h"
+#include "cli/mirror/mirror_session.h"
+#include "operations/mirror/group_facts.h"
 
 namespace moldau::cli {
 namespace {

@@ -1,7 +1,8 @@
 // SourceWatch: follows a mirror's source over several looks, until its clients have stopped. Each method returns what is still awaited,
 // or an empty text.
 #pragma once
-#include "cli/mirror/cluster_facts.h"
+#include "cli/mirror/mirror_session.h"
+#include "operations/mirror/cluster_facts.h"
 
 namespace moldau::cli {
 

@@ -2,10 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "admin/health/test_clusters.h"
-#include "cli/operate/election_scope.h"
 #include "cli/operate/voter_change.h"
 #include "operations/admin/throttles.h"
 #include "operations/operate/drain_step.h"
+#include "operations/operate/election_scope.h"
 
 namespace moldau::cli {
 namespace {
@@ -68,13 +68,10 @@ TEST(DrainStep, FollowsFromTheClusterStateAlone) {
   EXPECT_EQ(next_drain_step(state, 5).error().code, ErrorCode::kInvalidReplicationFactor);
 }
 
-TEST(DrainStep, LetsHealingFinishTheMovesOffABrokerThatIsDown) {
-  ClusterState state = cluster_with({{"t", 0, 1, {5, 1, 2, 4}, {1, 2}, {5}, {4}}});
-  EXPECT_TRUE(next_drain_step(state, 4)->excludes_from_healing);
-  state.brokers[4].condition = BrokerCondition::kFenced;
-  EXPECT_FALSE(next_drain_step(state, 4)->excludes_from_healing);
-  state.partitions[0] = partition({5, 1, 2}, {5, 1, 2});
-  EXPECT_TRUE(next_drain_step(state, 4)->excludes_from_healing);
+TEST(DrainStep, SendsNothingToACordonedBroker) {
+  const ClusterState state = cluster_with({partition({4, 1}, {4, 1})});
+  EXPECT_EQ(next_drain_step(state, 4, {2, 3, 4})->moves.at(0).replicas, (std::vector{5, 1}));
+  EXPECT_EQ(next_drain_step(state, 4, {2, 3, 5}).error().code, ErrorCode::kInvalidReplicationFactor);
 }
 
 TEST(DrainStep, NamesWhatStandsInItsWay) {

@@ -34,8 +34,9 @@ class Decommission {
       print(session_.out, session_.format, result("dry run: nothing was changed", step.moves));
       return {};
     }
+    if (options_.throttle != 0) former_rates_ = known_throttle_rates(cluster_);
     const Status done = follow(std::move(step));
-    if (!done && throttled_ && !remove_own_throttle())
+    if (!done && !remove_own_throttle())
       session_.warn("the throttle may still be set; `moldau reassign wait` removes it");
     return done;
   }
@@ -56,7 +57,7 @@ class Decommission {
 
   Result<DrainStep> next_step() {
     for (Retry retry(cluster_);;) {
-      Result<DrainStep> step = find_drain_step(cluster_, broker_, !times_moved_.empty());
+      Result<DrainStep> step = find_drain_step(cluster_, broker_);
       if (step || step.error().code == ErrorCode::kInvalidReplicationFactor ||
           !retry.again(ErrorCode::kNetworkException, "the state of the cluster: " + step.error().message))
         return step;
@@ -66,9 +67,9 @@ class Decommission {
   // True: the command has ended.
   Result<bool> take(const DrainStep& step) {
     using enum DrainStep::Kind;
-    if (step.kind != kFinished && step.excludes_from_healing && !std::exchange(excluded_, true)) {
-      exclude_broker(cluster_, broker_, warn_);
-      // A drain that was started together with this one excludes its broker meanwhile. The next plan sends that broker nothing.
+    if (step.is_up && !std::exchange(cordoned_, true)) {
+      cordon_broker(cluster_, broker_, warn_);
+      // A drain that was started together with this one cordons its broker meanwhile. The next plan sends that broker nothing.
       cluster_.wire().pause(kDrainPollInterval);
       return false;
     }
@@ -79,7 +80,7 @@ class Decommission {
     if (step.kind == kAwaitMoves) {
       TRY(await_moves(step));
     } else {
-      if (step.kind != kFinished || throttled_) TRY(remove_own_throttle());
+      TRY(remove_own_throttle());
       if (step.kind != kAwaitStop || options_.drain_only) {
         TRY(finish(step));
         return true;
@@ -108,7 +109,8 @@ class Decommission {
             fmt::format("{}-{} keeps returning to broker {}. Another command undoes its move, or drains a "
                         "broker that is needed in this one's place",
                         move.topic, move.partition, broker_));
-    throttled_ = options_.throttle != 0;
+    if (options_.throttle != 0)
+      for (const Move& move : moves) throttled_[{move.topic, move.partition}] = move.replicas;
     TRY_ASSIGN(const auto started, start_drain_moves(cluster_, moves, options_.throttle));
     for (const Move& move : moves) ++times_moved_[{move.topic, move.partition}];
     started_.insert(started_.end(), started.begin(), started.end());
@@ -119,8 +121,10 @@ class Decommission {
   Status await_moves(const DrainStep& step) {
     if (options_.throttle != 0) {
       // The moves of an earlier run get this run's rate.
-      TRY(std::exchange(throttled_, true) ? keep_throttles(cluster_, step.running, options_.throttle)
-                                          : set_throttles(cluster_, {}, options_.throttle));
+      const bool is_set = !throttled_.empty();
+      for (const Reassignment& r : step.running) throttled_[{r.topic, r.partition}] = r.replicas;
+      TRY(is_set ? keep_throttles(cluster_, step.running, options_.throttle)
+                 : set_throttles(cluster_, {}, options_.throttle));
     }
     if (step.stopped_destination)
       report(
@@ -132,13 +136,10 @@ class Decommission {
     return {};
   }
 
-  // With --throttle it also removes the throttle of an earlier run that was interrupted.
   Status remove_own_throttle() {
-    if (options_.throttle == 0 || (removed_throttle_ && !throttled_)) return {};
-    TRY_ASSIGN(const bool removed_all, remove_throttles(cluster_));
-    if (!removed_all) session_.warn(kThrottleRemains);
-    throttled_ = false;
-    removed_throttle_ = true;
+    if (throttled_.empty()) return {};
+    TRY(end_throttles(cluster_, throttled_, former_rates_));
+    throttled_.clear();
     return {};
   }
 
@@ -174,7 +175,9 @@ class Decommission {
   std::vector<Move> started_;
   std::map<std::pair<std::string, int32_t>, int> times_moved_;
   std::string reported_;
-  bool excluded_ = false, throttled_ = false, removed_throttle_ = false;
+  MovedPartitions throttled_;
+  std::map<int32_t, ThrottleKeys> former_rates_;
+  bool cordoned_ = false;
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
 // `moldau elect preferred | unclean`.
 #pragma once
-#include "cli/operate/election_scope.h"
 #include "cli/session.h"
+#include "operations/operate/election_scope.h"
 
 namespace moldau::cli {
 

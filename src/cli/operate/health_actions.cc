@@ -6,7 +6,6 @@
 #include <set>
 
 #include "admin/health/verdict.h"
-#include "cli/storage/storage_nodes.h"
 #include "cli/usage/needed_acls.h"
 #include "config/cluster_keys.h"
 #include "config/ignored_keys.h"
@@ -16,7 +15,7 @@
 #include "operations/admin/hanging_search.h"
 #include "operations/admin/transaction_requests.h"
 #include "operations/operate/survey.h"
-#include "protocol/messages/describe_configs.h"
+#include "operations/storage/storage_nodes.h"
 
 namespace moldau::cli {
 namespace {
@@ -62,53 +61,39 @@ void add_storage_reports(Cluster& cluster, health::ClusterState& state) {
     if (auto known = health::report_or_stall(std::move(report))) state.storage[id] = *std::move(known);
 }
 
-std::vector<std::string> ignored_keys_of(BrokerId broker, const protocol::DescribeConfigsResponse& response) {
+std::vector<std::string> ignored_keys_of(BrokerId broker, const ResourceConfigs& configs) {
   std::map<config::Source, config::Properties> places;
-  for (const auto& result : response.results)
-    for (const auto& entry : result.configs)
-      for (const auto& synonym : entry.synonyms)
-        if (synonym.value)
-          places[static_cast<config::Source>(synonym.source)].emplace(synonym.name, *synonym.value);
+  for (const ConfigEntry& entry : configs.entries)
+    for (const ConfigSynonym& synonym : entry.synonyms)
+      if (synonym.value) places[synonym.source].emplace(synonym.name, *synonym.value);
   return config::ignored_key_warnings(
       places[config::Source::kStaticBroker], places[config::Source::kDynamicBroker],
       places[config::Source::kDynamicDefaultBroker], {.id = broker, .is_broker = true});
 }
 
-void warn_of_demoted_brokers(Session& session, const protocol::DescribeConfigsResponse& response) {
-  for (const auto& result : response.results)
-    for (const auto& entry : result.configs)
-      if (entry.name == kDemotedBrokers)
-        for (const std::string_view id : config::split_list(entry.value.value_or("")))
-          session.warn(fmt::format(
-              "warning: broker {0} is demoted, so it leads only partitions that no other broker can lead. "
-              "`moldau broker promote {0}` ends that",
-              id));
+void warn_of_demoted_brokers(Session& session, const ResourceConfigs& configs) {
+  for (const ConfigEntry& entry : configs.entries)
+    if (entry.name == kDemotedBrokers && entry.value)
+      for (const std::string_view id : config::split_list(*entry.value))
+        session.warn(fmt::format(
+            "warning: broker {0} is demoted, so it leads only partitions that no other broker can lead. "
+            "`moldau broker promote {0}` ends that",
+            id));
 }
 
 // This is no part of the verdict, so a broker that denies the request or does not respond is skipped.
 void warn_of_settings(Session& session, const health::ClusterState& state) {
-  using Request = protocol::DescribeConfigsRequest;
-  std::map<int32_t, std::string> names;  // the requests refer to them
-  std::vector<Cluster::Ask<Request>> asks;
-  for (const auto& [id, broker] : state.brokers) {
-    if (!state.is_up(id)) continue;
-    Request request;
-    request.include_synonyms = true;
-    request.resources.push_back({static_cast<int8_t>(client::ConfigKind::kBroker),
-                                 names[id] = std::to_string(id),
-                                 std::vector<std::string_view>{"min.insync.replicas", kDemotedBrokers}});
-    asks.push_back({BrokerId(id), std::move(request)});
-  }
-  const auto replies = session.cluster.ask_each(std::span(std::as_const(asks)), Request::kVersions,
-                                                session.cluster.timeout() / 4);
-  if (const auto reply = std::ranges::find_if(replies, [](const auto& each) { return each.has_value(); });
-      reply != replies.end())
-    warn_of_demoted_brokers(session, (*reply)->message);
+  std::set<int32_t> running;
+  for (const auto& entry : state.brokers)
+    if (state.is_up(entry.first)) running.insert(entry.first);
+  const ConfigSelection keys{.keys = std::vector<std::string_view>{"min.insync.replicas", kDemotedBrokers},
+                             .synonyms = true};
+  const auto all = describe_brokers(session.cluster, running, keys, session.cluster.timeout() / 4);
+  if (!all.empty()) warn_of_demoted_brokers(session, all.begin()->second);
   std::map<std::string, std::vector<int32_t>> brokers_by_warning;
-  for (size_t i = 0; i < replies.size(); ++i)
-    if (replies[i])
-      for (const std::string& warning : ignored_keys_of(asks[i].broker, replies[i]->message))
-        brokers_by_warning[warning].push_back(asks[i].broker.value);
+  for (const auto& [id, configs] : all)
+    for (const std::string& warning : ignored_keys_of(BrokerId(id), configs))
+      brokers_by_warning[warning].push_back(id);
   for (const auto& [warning, ids] : brokers_by_warning)
     session.warn(fmt::format("warning: in the file of broker{} {}, {}", ids.size() == 1 ? "" : "s",
                              fmt::join(ids, ", "), warning));

@@ -8,11 +8,8 @@
 #include "cli/operate/voter_change.h"
 #include "client/endpoints.h"
 #include "metadata/topic_names.h"
+#include "operations/operate/quorum.h"
 #include "operations/operate/survey.h"
-#include "protocol/messages/add_raft_voter.h"
-#include "protocol/messages/describe_quorum.h"
-#include "protocol/messages/remove_raft_voter.h"
-#include "protocol/messages/unregister_controller.h"
 
 namespace moldau::cli {
 namespace {
@@ -36,11 +33,10 @@ Result<io::Endpoint> listener_address(const std::string& text) {
 
 // NAME://host:port by voter id, from the first broker that tells them.
 std::map<int32_t, std::vector<std::string>> voter_endpoints(Cluster& cluster, const QuorumSurvey& survey) {
-  protocol::DescribeQuorumRequest request;
-  request.topics.push_back({kClusterMetadataTopic, {{0}}});
   std::map<int32_t, std::vector<std::string>> endpoints;
   for (const int32_t broker : survey.responding) {
-    const auto reply = cluster.ask_broker(BrokerId(broker), request, cluster.short_timeout(), {1, 2});
+    const auto reply =
+        cluster.ask_broker(BrokerId(broker), quorum_request(), cluster.short_timeout(), {1, 2});
     if (!reply || !health::read_quorum(reply->message)) continue;
     for (const auto& node : reply->message.nodes)
       for (const auto& at : node.listeners)
@@ -64,32 +60,22 @@ Result<QuorumSurvey> survey_for_change(Cluster& cluster) {
   }
 }
 
-template <class Request>
-Status change_voters(Session& session, Request request, std::string_view result) {
-  request.cluster_id.reset();
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
-  if (reply->error_code != 0) {
-    session.failed(
-        answer_error(fmt::format("node {}", request.voter_id), reply->error_code, reply->error_message));
-    return {};
-  }
-  session.conclude(
-      fmt::format("Node {} is {} a voter.", request.voter_id, result == "added" ? "now" : "no longer"),
-      Description{{{"node", request.voter_id},
-                   {"directory_id", request.voter_directory_id.text()},
-                   {"result", result}},
-                  {}});
+Status conclude_change(Session& session, const Voter& voter, const Status& changed, std::string_view result) {
+  if (!changed)
+    session.failed(changed.error());
+  else
+    session.conclude(
+        fmt::format("Node {} is {} a voter.", voter.id, result == "added" ? "now" : "no longer"),
+        Description{{{"node", voter.id}, {"directory_id", voter.directory_id.text()}, {"result", result}},
+                    {}});
   return {};
 }
 
-Status unregister_controller(Session& session, const health::QuorumView& view, int32_t id) {
+Status unregister(Session& session, const health::QuorumView& view, int32_t id) {
   if (view.voter(id))
     return fail(ErrorCode::kPolicyViolation,
                 fmt::format("node {} is a voter. Remove it without --unregister, and stop it first", id));
-  TRY_ASSIGN(const auto reply,
-             session.cluster.ask(protocol::UnregisterControllerRequest{.controller_id = id}));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error(fmt::format("node {}", id), reply->error_code, reply->error_message));
+  TRY(unregister_controller(session.cluster, id));
   session.conclude(fmt::format("Unregistered controller {}.", id),
                    Description{{{"node", id}, {"result", "unregistered"}}, {}});
   return {};
@@ -117,30 +103,23 @@ Status show_quorum(Session& session) {
 
 Status add_voter(Session& session, const VoterOptions& options) {
   TRY_ASSIGN(const auto directory_id, given_directory_id(options));
-  std::vector<io::Endpoint> addresses;
+  Voter voter{options.id};
   for (const std::string& text : options.listeners) {
-    TRY_ASSIGN(addresses.emplace_back(), listener_address(text));
-  }
-  protocol::AddRaftVoterRequest request;
-  request.timeout_ms = session.cluster.timeout_ms();
-  request.voter_id = options.id;
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    const std::string_view text = options.listeners[i];
-    request.listeners.push_back({text.substr(0, text.find("://")), addresses[i].host, addresses[i].port});
+    TRY_ASSIGN(io::Endpoint address, listener_address(text));
+    voter.listeners.emplace_back(text.substr(0, text.find("://")), std::move(address));
   }
   TRY_ASSIGN(const QuorumSurvey survey, survey_for_change(session.cluster));
-  TRY_ASSIGN(request.voter_directory_id, choose_new_voter(survey.view, options.id, directory_id));
-  return change_voters(session, std::move(request), "added");
+  TRY_ASSIGN(voter.directory_id, choose_new_voter(survey.view, options.id, directory_id));
+  return conclude_change(session, voter, add_raft_voter(session.cluster, voter), "added");
 }
 
 Status remove_voter(Session& session, const VoterOptions& options) {
   TRY_ASSIGN(const auto directory_id, given_directory_id(options));
   TRY_ASSIGN(const QuorumSurvey survey, survey_for_change(session.cluster));
-  if (options.unregister) return unregister_controller(session, survey.view, options.id);
-  protocol::RemoveRaftVoterRequest request;
-  request.voter_id = options.id;
-  TRY_ASSIGN(request.voter_directory_id, choose_leaving_voter(survey.view, options.id, directory_id));
-  return change_voters(session, request, "removed");
+  if (options.unregister) return unregister(session, survey.view, options.id);
+  Voter voter{options.id};
+  TRY_ASSIGN(voter.directory_id, choose_leaving_voter(survey.view, options.id, directory_id));
+  return conclude_change(session, voter, remove_raft_voter(session.cluster, voter), "removed");
 }
 
 }  // namespace moldau::cli

@@ -6,14 +6,23 @@
 #include <algorithm>
 #include <array>
 
-#include "cli/restore/restore_run.h"
 #include "cli/restore/store_bucket.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
 #include "operations/admin/configs.h"
+#include "operations/restore/restore_run.h"
 
 namespace moldau::cli {
 namespace {
+
+// Prints how far a step is, at most once a second and at its end.
+tiered::RestoreProgress restore_progress(Session& session, std::string step) {
+  return [&session, step = std::move(step), printed = session.wall_ms()](size_t done, size_t total) mutable {
+    if (done < total && session.wall_ms() - printed < 1000) return;
+    printed = session.wall_ms();
+    session.warn(fmt::format("{}: {} of {}", step, done, total));
+  };
+}
 
 struct RestoreArguments {
   std::string topic, topic_id;
@@ -151,7 +160,8 @@ Status approve_restore(Session& session, const RestoreArguments& arguments, cons
 
 Status restore_topic(Session& session, const RestoreArguments& arguments, TierFileReader read_file) {
   TRY_ASSIGN(const RestoreTarget target, read_restore_target(session, arguments, read_file));
-  RestoreRun restore(session, target);
+  RestoreRun restore(session.cluster, target, session.warner(),
+                     std::bind_front(restore_progress, std::ref(session)), session.wall_ms);
   TRY(restore.check());
   Description description = describe_restore(target);
   if (session.format != Format::kJson)

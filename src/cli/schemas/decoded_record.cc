@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/ascii.h"
 #include "base/json/json.h"
 #include "client/record_text.h"
 #include "protocol/base64.h"
@@ -40,9 +39,9 @@ std::string DecodedRecord::json(std::string_view topic, int32_t partition) const
                              decoded_members("value", value, original.value));
 }
 
-bool DecodedRecord::contains(std::string_view lower_text) const {
+bool DecodedRecord::contains(const client::TextSearch& search) const {
   const auto has_text = [&](const std::optional<Bytes>& bytes) {
-    return bytes && lower_case(as_text(*bytes)).contains(lower_text);
+    return bytes && search.is_in(as_text(*bytes));
   };
   const RecordView record = view();
   return has_text(record.key) || has_text(record.value) ||

@@ -69,11 +69,13 @@ Status run_acl_add(Session& session, const AclOptions& options) {
 
 Status run_acl_remove(Session& session, const AclOptions& options) {
   TRY_ASSIGN(const auto filters, filters_to_remove(options.selection));
-  if (!options.dry_run && !options.yes && session.interactive) {
+  const bool names_principal =
+      !options.selection.allow_principals.empty() || !options.selection.deny_principals.empty();
+  if (!options.dry_run && !options.yes && (session.interactive || !names_principal)) {
     TRY_ASSIGN(const AclSet matching, find_acls(session.cluster, filters));
-    for (const StandardAcl& acl : matching) session.warn(acl_text(acl));
-    if (!matching.empty() && !session.confirm("Remove these ACLs?"))
-      return fail(ErrorCode::kPolicyViolation, "cancelled; no ACL was removed");
+    std::vector<std::string> losses;
+    for (const StandardAcl& acl : matching) losses.push_back("this removes " + acl_text(acl));
+    TRY(session.allow(losses, false));
   }
   TRY_ASSIGN(const AclSet removed,
              options.dry_run ? find_acls(session.cluster, filters)
@@ -145,7 +147,7 @@ void add_acl_actions(CommandLine& line) {
                [removed](Session& s) { return run_acl_remove(s, *removed); });
   add_resource_options(remove, removed->selection, filter_types);
   add_entry_options(remove, *removed);
-  remove.add_flag("-y,--yes", removed->yes, "do not ask at a terminal");
+  remove.add_flag("-y,--yes", removed->yes, "do not ask; a script needs this if it names no principal");
 }
 
 }  // namespace

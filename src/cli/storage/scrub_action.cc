@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "cli/storage/storage_actions.h"
-#include "cli/storage/storage_nodes.h"
+#include "operations/storage/storage_nodes.h"
 
 namespace moldau::cli {
 namespace {
@@ -23,7 +23,7 @@ class ScrubRun {
         nodes_(session.cluster, session.cluster.timeout()) {}
 
   Status run() {
-    TRY_ASSIGN(before_, nodes_.select(session_, arguments_.scope.node, arguments_.scope.topic));
+    TRY_ASSIGN(before_, nodes_.select(arguments_.scope.node, arguments_.scope.topic, session_.skipper()));
     if (arguments_.cancel) return cancel();
     begin();
     if (reports_.empty()) return fail(ErrorCode::kBrokerNotAvailable, "no node has started the scrub");

@@ -1,12 +1,12 @@
 #include <fmt/format.h>
 
 #include "cli/storage/storage_actions.h"
-#include "cli/storage/storage_nodes.h"
 #include "client/topics.h"
 #include "config/alteration.h"
 #include "config/tier/skipped_offsets.h"
 #include "metadata/topic_names.h"
 #include "operations/admin/configs.h"
+#include "operations/storage/storage_nodes.h"
 
 namespace moldau::cli {
 namespace {

@@ -5,17 +5,17 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/command_line.h"
-#include "cli/storage/storage_nodes.h"
 #include "cli/times.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
+#include "operations/storage/storage_nodes.h"
 
 namespace moldau::cli {
 namespace {
 
 Status list_damage(Session& session, const StorageScope& scope) {
   StorageNodes nodes(session.cluster, session.cluster.timeout());
-  TRY_ASSIGN(const health::StorageReports reports, nodes.select(session, scope.node, scope.topic));
+  TRY_ASSIGN(const health::StorageReports reports, nodes.select(scope.node, scope.topic, session.skipper()));
   Table summary{"nodes", {"node", "damaged_ranges", "repaired_ranges", "unknown_logs", "last_scrub"}, {}};
   Table unknown{"unknown_logs", {"node", "path", "bytes", "reason"}, {}};
   for (const auto& [id, report] : reports) {

@@ -2,8 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
-#include "cli/storage/storage_nodes.h"
 #include "cli/tier/tier_actions.h"
+#include "operations/storage/storage_nodes.h"
 
 namespace moldau::cli {
 namespace {
@@ -26,7 +26,7 @@ std::vector<Cell> tiered_partition_row(const health::TieredPartition& p, int32_t
 
 Status describe_tier(Session& session, const std::string& topic) {
   StorageNodes nodes(session.cluster, session.cluster.timeout());
-  TRY_ASSIGN(const health::StorageReports all, nodes.select(session, std::nullopt, topic));
+  TRY_ASSIGN(const health::StorageReports all, nodes.select(std::nullopt, topic, session.skipper()));
   std::set<int32_t> brokers;
   for (const auto& [id, report] : all)
     if (report.tier.enabled) brokers.insert(id);

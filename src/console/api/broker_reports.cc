@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include "operations/admin/text_reports.h"
 
 namespace moldau::console {
 
@@ -35,49 +36,54 @@ Result<std::vector<BrokerId>> report_brokers(const Call& call) {
   return brokers;
 }
 
-protocol::DescribeClusterRequest broker_report_request(ReportKind kind) {
-  return {.report = std::to_underlying(kind)};
-}
+namespace {
 
-Result<json::Object> read_broker_report(
-    BrokerId broker, const Result<client::Reply<protocol::DescribeClusterResponse>>& reply) {
-  if (!reply)
+Result<json::Object> read_broker_report(BrokerId broker, const client::BrokerReport& reply) {
+  if (!reply.has_responded)
     return fail(ErrorCode::kBrokerNotAvailable, fmt::format("Broker {} did not respond.", broker.value));
-  const auto code = static_cast<ErrorCode>((*reply)->error_code);
-  if (code == ErrorCode::kClusterAuthorizationFailed) return report_denied();
-  auto report = parse_report((*reply)->report);
+  if (reply.error == ErrorCode::kClusterAuthorizationFailed) return report_denied();
+  auto report = parse_report(as_bytes(reply.content));
   if (report) return report;
   return fail(ErrorCode::kBrokerNotAvailable,
               fmt::format("Broker {} sent no report. {}", broker.value,
-                          code == ErrorCode::kNone ? "Its version may have changed."
-                                                   : (*reply)->error_message.value_or(error_name(code))));
+                          reply.error == ErrorCode::kNone
+                              ? "Its version may have changed."
+                              : reply.error_message.value_or(std::string(error_name(reply.error)))));
+}
+
+}  // namespace
+
+Result<json::Object> request_broker_report(const Call& call, BrokerId broker, ReportKind kind, Duration limit,
+                                           std::string_view group) {
+  return read_broker_report(
+      broker,
+      client::request_broker_reports(call.cluster, std::span(&broker, 1), kind, limit, group).front());
 }
 
 Status for_each_broker_report(const Call& call, const WantedReport& wanted, Warnings& warnings,
                               const std::function<void(json::Object)>& take) {
-  using Ask = client::Cluster::Ask<protocol::DescribeClusterRequest>;
   TRY_ASSIGN(std::vector<BrokerId> brokers, report_brokers(call));
   std::ranges::sort(brokers);
-  std::vector<Ask> asks;
+  std::vector<BrokerId> asked;
   for (const BrokerId broker : brokers) {
     if (runs_moldau(call.image, broker))
-      asks.push_back({broker, broker_report_request(wanted.kind)});
+      asked.push_back(broker);
     else if (call.image.broker(broker))
       warnings.add(
           lacks_report(fmt::format("Broker {}", broker.value), "its " + wanted.subject).error().message);
   }
-  const auto replies = call.cluster.ask_each(
-      std::span<const Ask>(asks), protocol::DescribeClusterRequest::kVersions, call.cluster.short_timeout());
-  for (size_t i = 0; i < asks.size(); ++i) {
-    auto report = read_broker_report(asks[i].broker, replies[i]);
+  const auto replies =
+      client::request_broker_reports(call.cluster, asked, wanted.kind, call.cluster.short_timeout());
+  for (size_t i = 0; i < asked.size(); ++i) {
+    auto report = read_broker_report(asked[i], replies[i]);
     if (report)
       take(*std::move(report));
     else if (report.error().code == ErrorCode::kClusterAuthorizationFailed)
       return report_denied();
-    else if (replies[i])
+    else if (replies[i].has_responded)
       warnings.add(report.error().message);
     else
-      warnings.add_unresponsive({asks[i].broker}, wanted.subject + " counters");
+      warnings.add_unresponsive({asked[i]}, wanted.subject + " counters");
   }
   return {};
 }

@@ -5,7 +5,6 @@
 #include "console/api/call.h"
 #include "console/api/warnings.h"
 #include "metadata/cluster_image.h"
-#include "protocol/messages/describe_cluster.h"
 #include "protocol/reports.h"
 
 namespace moldau::console {
@@ -16,10 +15,9 @@ Result<json::Object> parse_report(Bytes report);
 
 // The unfenced brokers. The first is the one that has just responded, which is this node if possible.
 Result<std::vector<BrokerId>> report_brokers(const Call& call);
-protocol::DescribeClusterRequest broker_report_request(ReportKind kind);
 // Each error but a denial on the cluster is BROKER_NOT_AVAILABLE.
-Result<json::Object> read_broker_report(
-    BrokerId broker, const Result<client::Reply<protocol::DescribeClusterResponse>>& reply);
+Result<json::Object> request_broker_report(const Call& call, BrokerId broker, ReportKind kind, Duration limit,
+                                           std::string_view group = {});
 
 struct WantedReport {
   ReportKind kind;

@@ -4,9 +4,12 @@
 
 namespace moldau::console {
 
-std::string BrokerRequests::incomplete_list(BrokerId broker, ErrorCode error, std::string_view listed) {
-  return fmt::format("Broker {} reported {}, so some of its {} may be missing.", broker.value,
-                     error_name(error), listed);
+void BrokerRequests::warn_of_gaps(const std::set<std::pair<BrokerId, ErrorCode>>& errors,
+                                  std::string_view listed, Warnings& warnings) {
+  warnings.add_unresponsive(unresponsive(), listed);
+  for (const auto& [broker, error] : errors)
+    warnings.add(fmt::format("Broker {} reported {}, so some of its {} may be missing.", broker.value,
+                             error_name(error), listed));
 }
 
 Result<std::set<BrokerId>> BrokerRequests::coordinators(std::string_view topic, std::string_view listed,

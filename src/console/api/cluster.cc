@@ -9,7 +9,7 @@
 #include "console/api/warnings.h"
 #include "metadata/cluster_image.h"
 #include "operations/admin/disk_space.h"
-#include "protocol/messages/describe_quorum.h"
+#include "operations/operate/quorum.h"
 
 namespace moldau::console {
 namespace {
@@ -53,9 +53,7 @@ json::Object quorum_to_json(const QuorumPartition& quorum, const ClusterImage& i
 }
 
 json::Value quorum_or_warning(const Call& call, Warnings& warnings) {
-  protocol::DescribeQuorumRequest request;
-  request.topics.push_back({kClusterMetadataTopic, {{0}}});
-  const auto reply = ask_controller_briefly(call.cluster, request);
+  const auto reply = ask_controller_briefly(call.cluster, client::quorum_request());
   ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
   if (error == ErrorCode::kNone) {
     const auto& topics = reply->message.topics;
@@ -89,12 +87,14 @@ Result<json::Object> get_cluster(const Call& call) {
   TRY_ASSIGN(client::PartitionTotals counts, client::count_partitions(call.cluster));
   // A stalled broker must not hold up the page.
   auto disks = client::describe_disk_space(call.cluster, call.cluster.short_timeout() / 2);
+  const std::set<int32_t> cordoned = client::cordoned_brokers(disks);
   json::Array brokers;
   for (const auto& broker : registered->brokers) {
     json::Object one = broker_to_json(broker);
     one["replicas"] = counts.replicas[BrokerId(broker.broker_id)];
     one["leaders"] = counts.leaders[BrokerId(broker.broker_id)];
     one["log_dirs"] = log_dirs_to_json(disks[BrokerId(broker.broker_id)]);
+    if (cordoned.contains(broker.broker_id)) one["cordoned"] = true;
     brokers.push_back(std::move(one));
   }
   Warnings warnings;

@@ -14,13 +14,11 @@
 #include "metadata/defaults.h"
 #include "metadata/features.h"
 #include "metadata/peers.h"
+#include "operations/admin/config_risks.h"
 #include "operations/admin/configs.h"
-#include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::console {
 namespace {
-
-constexpr int8_t kSetConfigKey = 0, kDeleteConfigKey = 1;  // operations of IncrementalAlterConfigs
 
 Error config_error(std::string_view action, const client::ConfigResource& resource, ErrorCode code,
                    std::optional<std::string_view> message = std::nullopt) {
@@ -84,18 +82,13 @@ void wait_until_configs_shown(client::Cluster& cluster, const client::ConfigReso
   }
 }
 
-// Only the broker itself can validate its values.
-Status send_config_change(client::Cluster& cluster, const client::ConfigResource& resource,
-                          const protocol::IncrementalAlterConfigsRequest& request) {
-  TRY_ASSIGN(const auto broker, client::broker_of(resource));
-  TRY_ASSIGN(const auto reply,
-             broker ? cluster.ask_broker(*broker, request) : request_topic_change(cluster, request));
-  if (reply->responses.empty())
-    return std::unexpected(config_error("configure", resource, ErrorCode::kUnknownServerError));
-  const auto& result = reply->responses.front();
-  if (result.error_code == 0) return {};
-  return std::unexpected(
-      config_error("configure", resource, ErrorCode{result.error_code}, result.error_message));
+Status send_config_change(client::Cluster& cluster, const client::ResourceChanges& wanted) {
+  const auto outcomes = client::alter_configs(cluster, std::span(&wanted, 1), false);
+  if (!outcomes) return std::unexpected(unconfirmed_change(outcomes.error()));
+  const auto& [code, message, is_answered] = outcomes->front();
+  if (code == 0) return {};
+  if (!is_answered) return fail(ErrorCode{code}, message.value_or(""));
+  return std::unexpected(config_error("configure", wanted.resource, ErrorCode{code}, message));
 }
 
 // DescribeConfigs lists only the cluster's defaults that are set.
@@ -148,15 +141,20 @@ Result<json::Object> alter_configs_of(const Call& call, const client::ConfigReso
   if (!configs) return invalid_request("configs is missing.");
   TRY_ASSIGN(const auto changes, config_values(*configs));
   if (changes.empty()) return invalid_request("configs has no key.");
-  protocol::IncrementalAlterConfigsRequest request;
-  request.resources.push_back({static_cast<int8_t>(resource.kind), resource.name});
-  for (const ConfigValue& change : changes)
-    request.resources.back().configs.push_back(
-        {change.key, change.value ? kSetConfigKey : kDeleteConfigKey, change.value});
+  client::ResourceChanges wanted{resource, {}};
+  for (const auto& [key, value] : changes)
+    wanted.changes.push_back({std::string(key), value ? config::Operation::kSet : config::Operation::kDelete,
+                              std::optional<std::string>(value)});
   const auto before = config_entries_of(call.cluster, resource, false);
-  TRY(send_config_change(call.cluster, resource, request));
-  if (before) wait_until_configs_shown(call.cluster, resource, changes, *before);
+  TRY_ASSIGN(const auto losses, client::losses_of_records(call.cluster, std::span(&wanted, 1), call.now));
+  TRY(require_consent(call, losses));
+  TRY(send_config_change(call.cluster, wanted));
   Warnings warnings;
+  if (before) {
+    wait_until_configs_shown(call.cluster, resource, changes, *before);
+    for (const std::string& warning : client::durability_warnings(wanted.changes, *before))
+      warnings.add(warning + ".");
+  }
   const bool is_one_broker = resource.kind == client::ConfigKind::kBroker && !resource.name.empty();
   for (const ConfigValue& change : changes) {
     if (!is_one_broker || !change.value) continue;

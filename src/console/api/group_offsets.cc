@@ -2,14 +2,13 @@
 
 #include <algorithm>
 
-#include "client/share_offsets.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
 #include "console/api/topic_lookup.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/group_changes.h"
 #include "operations/admin/offset_reset.h"
-#include "protocol/messages/offset_commit.h"
 
 namespace moldau::console {
 namespace {
@@ -34,9 +33,9 @@ struct ResetScope {
 };
 
 // All partitions of `topic` or `only` one, or else those of `committed` that still exist.
-Result<ResetScope> partitions_to_reset(client::Cluster& cluster, const std::optional<std::string>& topic,
-                                       std::optional<int64_t> only,
-                                       const std::set<client::TopicPartitionName>& committed) {
+Result<ResetScope> reset_scope(client::Cluster& cluster, const std::optional<std::string>& topic,
+                               std::optional<int64_t> only,
+                               const std::set<client::TopicPartitionName>& committed) {
   std::vector<std::string> topic_names;
   if (topic)
     topic_names.push_back(*topic);
@@ -91,46 +90,6 @@ Status check_previewed_topics(client::Cluster& cluster, const Fields& body) {
   return {};
 }
 
-using NewOffsets = std::map<client::TopicPartitionName, int64_t>;
-using ResetResults = std::map<client::TopicPartitionName, ErrorCode>;
-
-std::unexpected<Error> unconfirmed_reset(const client::GroupInfo& group, const Error& error) {
-  return fail(
-      error.code,
-      fmt::format("Broker {}, the group's coordinator, did not respond. The offsets may have been changed.",
-                  group.coordinator.value));
-}
-
-Result<ResetResults> store_committed_offsets(client::Cluster& cluster, const client::GroupInfo& group,
-                                             const NewOffsets& offsets) {
-  const auto reply = cluster.ask_broker(group.coordinator, client::commit_request(group.name, offsets),
-                                        std::nullopt, client::kOffsetCommitVersions);
-  if (!reply) return unconfirmed_reset(group, reply.error());
-  ResetResults results;
-  for (const auto& topic : (*reply)->topics)
-    for (const auto& partition : topic.partitions)
-      results[{std::string(topic.name), partition.partition_index}] =
-          static_cast<ErrorCode>(partition.error_code);
-  return results;
-}
-
-Result<ResetResults> store_start_offsets(client::Cluster& cluster, const client::GroupInfo& group,
-                                         const NewOffsets& offsets) {
-  const auto reply =
-      cluster.ask_broker(group.coordinator, client::alter_share_offsets_request(group.name, offsets));
-  if (!reply) return unconfirmed_reset(group, reply.error());
-  const auto of_group = static_cast<ErrorCode>((*reply)->error_code);
-  if (of_group == ErrorCode::kNonEmptyGroup) return group_has_members();
-  ResetResults results;
-  for (const auto& [name, offset] : offsets) results[name] = of_group;
-  for (const auto& topic : (*reply)->responses)
-    for (const auto& partition : topic.partitions)
-      if (partition.error_code != 0)
-        results[{std::string(topic.topic_name), partition.partition_index}] =
-            static_cast<ErrorCode>(partition.error_code);
-  return results;
-}
-
 }  // namespace
 
 Result<json::Object> preview_offsets(const Call& call) {
@@ -139,14 +98,19 @@ Result<json::Object> preview_offsets(const Call& call) {
   TRY_ASSIGN(const client::ResetTarget target, parse_reset_target(body));
   TRY_ASSIGN(const auto topic, body.optional_text("topic"));
   TRY_ASSIGN(const auto partition, body.optional_integer("partition"));
+  constexpr WallMs kClockDifference = 60'000;
+  if (target.to == client::ResetTo::kTime && target.value > call.now + kClockDifference)
+    return invalid_request("That time is in the future. To skip all records, reset to the latest offset.");
   if (topic) TRY(validate_topic_name(*topic));
   if (partition && !topic) return invalid_request("A partition needs a topic.");
   Warnings about_members;
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   TRY_ASSIGN(const auto current, read_group_offsets(brokers, group));
+  TRY_ASSIGN(const auto of_group, topic ? std::vector<client::TopicPartitionName>()
+                                        : client::partitions_to_reset(call.cluster, group, current, target));
   TRY_ASSIGN(const ResetScope scope,
-             partitions_to_reset(call.cluster, topic, partition, current.partitions()));
+             reset_scope(call.cluster, topic, partition, {of_group.begin(), of_group.end()}));
   const auto& names = scope.names;
   TRY(current.check_known(names));
   std::set<BrokerId> unresponsive;
@@ -165,7 +129,9 @@ Result<json::Object> preview_offsets(const Call& call) {
                                    {"committed", json::or_null(plan.before)},
                                    {"offset", plan.after},
                                    {"end_offset", plan.end}});
-  return json::Object{{"offsets", std::move(offsets)}};
+  json::Object preview{{"offsets", std::move(offsets)}};
+  for (const std::string& loss : client::losses_by_reset(plans, target)) preview["loss"] = loss;
+  return preview;
 }
 
 Result<json::Object> commit_offsets(const Call& call) {
@@ -179,9 +145,13 @@ Result<json::Object> commit_offsets(const Call& call) {
   if (group.is_active()) return group_has_members();
   TRY(check_previewed_topics(call.cluster, body));
 
-  TRY_ASSIGN(const ResetResults results, (group.is_share() ? store_start_offsets : store_committed_offsets)(
-                                             call.cluster, group, offsets));
-  TRY(commit_outcome(results));
+  const auto results = client::store_offsets(call.cluster, group, offsets);
+  if (!results)
+    return fail(
+        results.error().code,
+        fmt::format("Broker {}, the group's coordinator, did not respond. The offsets may have been changed.",
+                    group.coordinator.value));
+  TRY(commit_outcome(*results));
   return Warnings().done();
 }
 

@@ -8,9 +8,7 @@
 #include "client/share_offsets.h"
 #include "metadata/cluster_image.h"
 #include "metadata/topic_names.h"
-#include "protocol/messages/find_coordinator.h"
-#include "protocol/messages/list_groups.h"
-#include "protocol/messages/offset_fetch.h"
+#include "operations/admin/coordinator_lists.h"
 
 namespace moldau::console {
 namespace {
@@ -42,18 +40,9 @@ Result<client::GroupInfo> describe_one_group(BrokerRequests& brokers, BrokerId c
 // ListGroups has the state, and needs no right on topics.
 Result<client::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerId coordinator,
                                                 const std::string& id) {
-  TRY_ASSIGN(const auto reply,
-             send_to_group_coordinator(
-                 brokers, coordinator,
-                 protocol::ListGroupsRequest{.types_filter = {"consumer", "share", "streams"}}));
-  for (const auto& group : reply->groups)
-    if (group.group_id == id)
-      return client::GroupInfo{id,
-                               absl::AsciiStrToLower(std::string(group.group_type)),
-                               std::string(group.group_state),
-                               {},
-                               coordinator,
-                               {}};
+  for (const client::ListedGroup& group : client::list_groups_at(brokers, {coordinator}).entries)
+    if (group.name == id)
+      return client::GroupInfo{id, absl::AsciiStrToLower(group.type), group.state, {}, coordinator, {}};
   return group_failure(id, ErrorCode::kNotCoordinator);
 }
 
@@ -93,12 +82,9 @@ std::unexpected<Error> group_failure(const std::string& id, ErrorCode code) {
 Result<BrokerId> find_group_coordinator(const Call& call, const std::string& id) {
   // FindCoordinator would create the topic, and most users may not describe it.
   if (!call.image.topic(kConsumerOffsetsTopic)) return no_groups_yet(call.cluster, id);
-  protocol::FindCoordinatorRequest request;
-  request.key = id;
-  TRY_ASSIGN(const auto reply, call.cluster.ask(request, {0, 3}));  // the versions with a single key
-  if (reply->error_code != 0) return group_failure(id, static_cast<ErrorCode>(reply->error_code));
-  TRY(call.cluster.metadata({}));  // for the coordinator's address
-  return BrokerId(reply->node_id);
+  TRY_ASSIGN(const auto found, client::find_coordinator_once(call.cluster, id));
+  if (found.error != ErrorCode::kNone) return group_failure(id, found.error);
+  return found.broker;
 }
 
 Result<client::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers,

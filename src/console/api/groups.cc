@@ -1,17 +1,17 @@
-#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "client/text_search.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/partition_changes.h"
 #include "console/api/topic_lookup.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/coordinator_lists.h"
+#include "operations/admin/group_changes.h"
 #include "operations/admin/group_figures.h"
-#include "protocol/messages/delete_groups.h"
-#include "protocol/messages/list_groups.h"
 
 namespace moldau::console {
 namespace {
@@ -63,6 +63,7 @@ json::Array group_members_json(const client::GroupInfo& group) {
                                    {"client_id", member.client_id},
                                    {"host", member.host},
                                    {"assignment", std::move(assignment)}});
+    if (member.user) members.back().as_object()["user"] = *member.user;
     if (const auto& tasks = member.tasks)
       members.back().as_object()["tasks"] = json::Object{{"process", tasks->process},
                                                          {"active", json::array_of(tasks->active)},
@@ -73,21 +74,13 @@ json::Array group_members_json(const client::GroupInfo& group) {
 }
 
 // Sorted by id.
-Result<std::vector<client::ListedGroup>> find_groups(BrokerRequests& brokers, std::string search,
-                                                     Warnings& warnings) {
-  absl::AsciiStrToLower(&search);
-  TRY_ASSIGN(
-      const auto replies,
-      brokers.list_at_coordinators(kConsumerOffsetsTopic, protocol::ListGroupsRequest{}, "groups", warnings));
-  std::vector<client::ListedGroup> groups;
-  for (const auto& [broker, reply] : replies) client::add_listed_groups(reply.message, broker, groups);
-  std::erase_if(
-      groups, [&](const client::ListedGroup& group) { return !contains_ignoring_case(group.name, search); });
-  std::ranges::sort(groups, {}, &client::ListedGroup::name);
-  // While a coordinator moves, two brokers can list a group.
-  const auto repeated = std::ranges::unique(groups, {}, &client::ListedGroup::name);
-  groups.erase(repeated.begin(), repeated.end());
-  return groups;
+Result<std::vector<client::ListedGroup>> find_groups(BrokerRequests& brokers,
+                                                     const client::TextSearch& search, Warnings& warnings) {
+  TRY_ASSIGN(const auto coordinators, brokers.coordinators(kConsumerOffsetsTopic, "groups", warnings));
+  auto list = client::list_groups_at(brokers, coordinators);
+  brokers.warn_of_gaps(list.errors, "groups", warnings);
+  std::erase_if(list.entries, [&](const client::ListedGroup& group) { return !search.is_in(group.name); });
+  return std::move(list.entries);
 }
 
 Result<std::string> group_list_option(const Call& call, std::string_view name, std::string fallback) {
@@ -107,7 +100,7 @@ Result<client::GroupOrder> group_order(const Call& call) {
 
 Result<json::Object> list_groups(const Call& call) {
   TRY_ASSIGN(const Page page, page_parameters(call));
-  TRY_ASSIGN(std::string search, group_list_option(call, "search", ""));
+  TRY_ASSIGN(const std::string search, group_list_option(call, "search", ""));
   TRY_ASSIGN(const client::GroupOrder order, group_order(call));
   std::optional<std::string> topic;
   if (call.parameters.contains("topic")) {
@@ -116,7 +109,7 @@ Result<json::Object> list_groups(const Call& call) {
   }
   Warnings warnings;
   BrokerRequests brokers(call.cluster);
-  TRY_ASSIGN(auto groups, find_groups(brokers, std::move(search), warnings));
+  TRY_ASSIGN(auto groups, find_groups(brokers, client::TextSearch(search), warnings));
   client::GroupFigures figures(brokers, {topic, kMaxOffsetsPerPage}, warn_in(warnings));
   figures.read(topic || order != client::GroupOrder::kId ? std::span<const client::ListedGroup>(groups)
                                                          : page.of(groups));
@@ -139,28 +132,25 @@ Result<json::Object> get_group(const Call& call) {
   TRY_ASSIGN(client::GroupInfo group, read_existing_group(call, brokers, id, warnings));
   std::ranges::sort(group.members, {}, &client::GroupMember::id);  // the same order in each response
   drop_excess_assignments(group, warnings);
+  client::add_users(call.cluster, group);
   TRY_ASSIGN(const auto progress, read_group_offsets(brokers, group));
-  if (!progress.errors.empty()) warnings.add(client::kShareOffsetsMissing);
-  const auto partitions = client::partitions_of_group(group, progress);
-  client::EndOffsets ends;
-  for (const auto& [name, partition] : partitions) ends[name.topic].try_emplace(name.partition);
-  client::read_end_offsets(brokers, ends, warn_in(warnings));
-  std::vector<client::PartitionLag> lags;
-  lags.reserve(partitions.size());
-  for (const auto& [name, partition] : partitions)
-    lags.push_back({name, partition.committed, progress.lag(name, ends[name.topic][name.partition])});
-  client::read_ages(brokers, lags, warn_in(warnings));
+  auto owners = client::partitions_of_group(group, progress);
+  const auto lags = client::read_group_lags(brokers, group, progress, warn_in(warnings));
   warnings.add_unresponsive(brokers.unresponsive(), "offsets");
 
   json::Array offsets;
-  for (const auto& [name, committed, lag, age_ms] : lags)
-    offsets.push_back(json::Object{{"topic", name.topic},
-                                   {"partition", name.partition},
-                                   {"committed", json::or_null(committed)},
-                                   {"end_offset", json::or_null(ends[name.topic][name.partition])},
-                                   {"lag", json::or_null(lag)},
-                                   {"oldest_unread_age_ms", json::or_null(age_ms)},
-                                   {"member", json::or_null(partitions.at(name).member)}});
+  for (const client::PartitionLag& each : lags) {
+    json::Object row{{"topic", each.name.topic},
+                     {"partition", each.name.partition},
+                     {"committed", json::or_null(each.offset)},
+                     {"end_offset", json::or_null(each.end)},
+                     {"lag", json::or_null(each.lag)},
+                     {"oldest_unread_age_ms", json::or_null(each.age_ms)},
+                     {"member", json::or_null(owners[each.name].member)}};
+    if (each.offset && !each.odd_position().empty()) row["position"] = each.odd_position();
+    if (each.missed() > 0) row["missed"] = each.missed();
+    offsets.push_back(std::move(row));
+  }
   const client::TotalLag total = client::total_lag(lags);
   return json::Object{{"id", group.name},
                       {"type", group.type},
@@ -177,14 +167,13 @@ Result<json::Object> get_group(const Call& call) {
 Result<json::Object> delete_group(const Call& call) {
   TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, id));
-  const auto reply =
-      call.cluster.ask_broker(coordinator, protocol::DeleteGroupsRequest{.groups_names = {id}});
-  if (!reply || (*reply)->results.empty())
+  const auto reply = client::delete_group(call.cluster, coordinator, id);
+  if (!reply)
     return fail(
         ErrorCode::kBrokerNotAvailable,
         fmt::format("Broker {}, the group's coordinator, did not respond. The group may have been deleted.",
                     coordinator.value));
-  switch (const auto error = static_cast<ErrorCode>((*reply)->results.front().error_code)) {
+  switch (const auto error = *reply) {
     case ErrorCode::kNone: return Warnings().done();
     case ErrorCode::kNonEmptyGroup: return group_has_members();
     case ErrorCode::kGroupIdNotFound: return group_failure(id, error);

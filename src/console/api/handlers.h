@@ -59,6 +59,7 @@ Result<json::Object> list_reassignments(const Call& call);
 Result<json::Object> plan_reassignments(const Call& call);
 Result<json::Object> start_reassignments(const Call& call);
 Result<json::Object> cancel_reassignments(const Call& call);
+Result<json::Object> change_throttle(const Call& call);
 Result<json::Object> remove_throttle(const Call& call);
 
 }  // namespace moldau::console

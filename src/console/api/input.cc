@@ -27,7 +27,11 @@ Result<std::string> short_text(std::string_view text, std::string_view name) {
 
 Result<int64_t> in_range(std::optional<int64_t> number, std::string_view name, IntegerRange range) {
   if (!number || *number < range.min || *number > range.max)
-    return invalid_request(fmt::format("{} must be an integer from {} to {}.", name, range.min, range.max));
+    return invalid_request(
+        range.max < INT64_MAX
+            ? fmt::format("{} must be an integer from {} to {}.", name, range.min, range.max)
+        : range.min > INT64_MIN ? fmt::format("{} must be an integer, {} or greater.", name, range.min)
+                                : fmt::format("{} must be an integer.", name));
   return *number;
 }
 
@@ -69,11 +73,14 @@ Result<std::string> protocol_text(const json::Value& value, std::string_view nam
   return short_text(*text, name);
 }
 
-bool contains_ignoring_case(std::string_view text, std::string_view lower_part) {
-  if (lower_part.empty()) return true;
-  std::string lower(text);
-  absl::AsciiStrToLower(&lower);
-  return memmem(lower.data(), lower.size(), lower_part.data(), lower_part.size()) != nullptr;
+Status require_consent(const Call& call, std::span<const std::string> losses) {
+  TRY_ASSIGN(const bool agrees, flag_parameter(call, "yes"));
+  if (agrees || losses.empty()) return {};
+  constexpr size_t kMaxShown = 10;
+  std::string text = fmt::format("{}.", fmt::join(losses.first(std::min(losses.size(), kMaxShown)), "; "));
+  if (losses.size() > kMaxShown) text += fmt::format(" There are {} more.", losses.size() - kMaxShown);
+  text[0] = absl::ascii_toupper(static_cast<unsigned char>(text[0]));
+  return fail(ErrorCode::kOperationNotAttempted, std::move(text));
 }
 
 Result<Fields> Fields::of(const json::Value& value, std::initializer_list<std::string_view> known) {

@@ -62,7 +62,8 @@ class Fields {
 // For text that is not a member of an object with known members. `name` is for the error.
 Result<std::string> protocol_text(const json::Value& value, std::string_view name);
 
-// Ignores the case of ASCII letters. `lower_part` is in lower case. Takes linear time.
-bool contains_ignoring_case(std::string_view text, std::string_view lower_part);
+// For a change that would do more than the user has named. Unless the call has yes=true, it fails with OPERATION_NOT_ATTEMPTED
+// and the sentences of `losses`.
+Status require_consent(const Call& call, std::span<const std::string> losses);
 
 }  // namespace moldau::console

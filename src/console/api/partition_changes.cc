@@ -115,7 +115,8 @@ Status commit_outcome(const std::map<client::TopicPartitionName, ErrorCode>& res
   for (const auto& [name, error] : results)
     (error == ErrorCode::kNone ? changed : refused[error]).push_back(name);
   if (refused.empty()) return {};
-  if (refused.contains(ErrorCode::kUnknownMemberId) || refused.contains(ErrorCode::kRebalanceInProgress))
+  if (refused.contains(ErrorCode::kNonEmptyGroup) || refused.contains(ErrorCode::kUnknownMemberId) ||
+      refused.contains(ErrorCode::kRebalanceInProgress))
     return group_has_members();
   std::string message = changed.empty() ? "" : fmt::format("Changed: {}. ", partition_ranges(changed));
   for (const auto& [error, names] : refused) {

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 
-#include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
 #include "console/api/topic_lookup.h"
 #include "operations/admin/assignments.h"
+#include "operations/admin/disk_space.h"
 #include "operations/admin/load_plan.h"
 #include "operations/admin/throttles.h"
-#include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::console {
 namespace {
@@ -18,12 +17,11 @@ constexpr size_t kMaxListedReassignments = 500;
 
 // Without an active controller, a broker holds the request for longer than a page can wait.
 Result<std::vector<client::Reassignment>> running_reassignments_briefly(client::Cluster& cluster) {
-  using Request = protocol::ListPartitionReassignmentsRequest;
   TRY(cluster.learn_brokers());
-  const auto replies =
-      BrokerRequests(cluster).send(std::map<BrokerId, Request>{{responsive_broker(cluster), {}}});
-  if (replies.empty()) return fail(ErrorCode::kRequestTimedOut, "The controller did not respond.");
-  auto running = client::read_reassignments(replies.begin()->second.message);
+  auto running = client::running_reassignments(cluster, responsive_broker(cluster), cluster.short_timeout());
+  if (!running && (running.error().code == ErrorCode::kRequestTimedOut ||
+                   running.error().code == ErrorCode::kBrokerNotAvailable))
+    return fail(ErrorCode::kRequestTimedOut, "The controller did not respond.");
   if (!running && running.error().code == ErrorCode::kClusterAuthorizationFailed)
     running.error().message = "You may not list reassignments. That needs the right Describe on the cluster.";
   return running;
@@ -57,9 +55,13 @@ Result<json::Array> reassignment_rows(client::Cluster& cluster, std::span<const 
     if (names.empty() || names.back() != r.topic) names.push_back(r.topic);
   TRY_ASSIGN(const auto topics, client::named_topics(cluster, names));
   TRY_ASSIGN(const auto sizes, client::replica_sizes(cluster, running, unresponsive));
-  for (const client::Reassignment& r : running)
-    rows.push_back(
-        reassignment_json(r, client::find_partition(topics, r.topic, r.partition), sizes, unresponsive));
+  const auto throttled = client::find_throttled(cluster, running);
+  for (const client::Reassignment& r : running) {
+    json::Object row =
+        reassignment_json(r, client::find_partition(topics, r.topic, r.partition), sizes, unresponsive);
+    row["throttled"] = throttled.at(rows.size()) ? json::Value(*throttled[rows.size()]) : json::Value();
+    rows.push_back(std::move(row));
+  }
   return rows;
 }
 
@@ -129,12 +131,15 @@ Result<json::Object> plan_reassignments(const Call& call) {
   for (const int32_t id : wish.to)
     if (std::ranges::find(view.brokers, BrokerId(id), &client::Broker::id) == view.brokers.end())
       return invalid_request(fmt::format("Broker {} is unknown or fenced.", id));
-  // No partition is pinned, because each replica outside `wish.to` moves.
+  wish.cordoned = client::cordoned_brokers(call.cluster);
+  // Each replica outside `wish.to` moves.
   if (wish.to.empty())
     for (const client::Broker& broker : view.brokers) wish.to.insert(broker.id.value);
   TRY_ASSIGN(const client::MovePlan plan, client::plan_moves(view.targets(), view.brokers, wish, &sizes));
   Warnings warnings;
   if (!view.running.empty()) warnings.add("Reassignments are running. The plan starts from their targets.");
+  for (const int32_t id : wish.cordoned)
+    warnings.add(fmt::format("Broker {} is cordoned, so it gets no replicas.", id));
   json::Array rows;
   for (const client::Move& move : plan.moves)
     rows.push_back(json::Object{
@@ -149,6 +154,13 @@ Result<json::Object> start_reassignments(const Call& call) {
   TRY_ASSIGN(const Fields body, Fields::of(call.body, {"moves", "throttle"}));
   TRY_ASSIGN(const auto targets, parse_new_reassignments(body));
   TRY_ASSIGN(const auto rate, body.optional_integer("throttle", {1, std::numeric_limits<int64_t>::max()}));
+  TRY(running_reassignments_briefly(call.cluster));  // fails early if no controller responds
+  TRY_ASSIGN(const client::Assignments view, client::read_assignments(call.cluster));
+  TRY_ASSIGN(const auto errors, client::check_plan(call.cluster, view, targets));
+  if (!errors.empty())
+    return fail(errors.front().code, fmt::format("Nothing was started. {}.", errors.front().message));
+  if (const auto losses = client::losses_of_replicas(targets, view.targets()); losses.size() > 1)
+    TRY(require_consent(call, losses));
   client::FormerThrottles former;
   if (rate) {
     if (Status set = client::set_throttles(call.cluster, targets, *rate, &former); !set) {
@@ -173,6 +185,15 @@ Result<json::Object> cancel_reassignments(const Call& call) {
   TRY_ASSIGN(const auto results, client::alter_reassignments(call.cluster, cancellations, true));
   TRY_ASSIGN(const Warnings warnings, reassignment_outcome(results));
   return warnings.done();
+}
+
+Result<json::Object> change_throttle(const Call& call) {
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"throttle"}));
+  TRY_ASSIGN(const int64_t rate, body.integer("throttle", {1, std::numeric_limits<int64_t>::max()}));
+  TRY_ASSIGN(const auto running, running_reassignments_briefly(call.cluster));
+  if (running.empty()) return fail(ErrorCode::kNoReassignmentInProgress, "No reassignment is running.");
+  TRY(client::set_throttles(call.cluster, {}, rate));
+  return Warnings().done();
 }
 
 Result<json::Object> remove_throttle(const Call& call) {

@@ -13,9 +13,9 @@
 #include "metadata/cluster_image.h"
 #include "metadata/peers.h"
 #include "metadata/topic_names.h"
-#include "protocol/messages/describe_cluster.h"
-#include "protocol/messages/describe_groups.h"
-#include "protocol/messages/describe_quorum.h"
+#include "operations/admin/controller_reports.h"
+#include "operations/admin/coordinator_lists.h"
+#include "operations/operate/quorum.h"
 #include "protocol/reports.h"
 
 namespace moldau::console {
@@ -23,7 +23,6 @@ namespace {
 
 constexpr Duration kControllerReportTimeout = std::chrono::seconds(3);
 constexpr Duration kHealthReportTimeout = std::chrono::seconds(5);  // a broker's survey takes at most 4 s
-constexpr protocol::VersionRange kVersionsWithRebalances{5, protocol::DescribeGroupsRequest::kVersions.last};
 
 // ---- a broker's reports
 
@@ -33,9 +32,7 @@ Result<json::Object> request_health(const Call& call) {
   Result<json::Object> verdict = lacks_report("Every running broker", "the cluster's health");
   for (const BrokerId broker : brokers) {
     if (!runs_moldau(call.image, broker)) continue;
-    verdict = read_broker_report(
-        broker,
-        call.cluster.ask_broker(broker, broker_report_request(ReportKind::kHealth), kHealthReportTimeout));
+    verdict = request_broker_report(call, broker, ReportKind::kHealth, kHealthReportTimeout);
     if (verdict || verdict.error().code != ErrorCode::kBrokerNotAvailable) break;
     if (call.cluster.wire().now() - start >= call.cluster.short_timeout()) break;
   }
@@ -90,8 +87,8 @@ Result<client::Reply<protocol::DescribeQuorumResponse>> request_from_controller(
 Result<json::Object> try_controller_report(const Call& call, BrokerId broker,
                                            protocol::DescribeQuorumRequest request, std::string_view subject,
                                            Instant deadline) {
-  request.topics = {{kClusterMetadataTopic, {{0}}}};
-  TRY_ASSIGN(const auto plain, request_from_controller(call, broker, {.topics = request.topics}, deadline));
+  request.topics = client::quorum_request().topics;
+  TRY_ASSIGN(const auto plain, request_from_controller(call, broker, client::quorum_request(), deadline));
   const auto quorum = health::read_quorum(plain.message);
   if (!quorum) return fail(ErrorCode::kNotController);
   TRY(check_controller_reports(call.image, BrokerId(quorum->leader), subject));
@@ -128,9 +125,7 @@ Result<json::Object> try_rebalance_report(const Call& call, const std::string& g
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, group));
   if (!runs_moldau(call.image, coordinator))
     return lacks_report(fmt::format("The group's coordinator, broker {},", coordinator.value), "rebalances");
-  const auto reply = call.cluster.ask_broker(
-      coordinator, protocol::DescribeGroupsRequest{.groups = {group}, .report_rebalances = true},
-      call.cluster.short_timeout(), kVersionsWithRebalances);
+  const auto reply = client::describe_rebalances(call.cluster, coordinator, group);
   if (!reply || (*reply)->groups.empty())
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("The group's coordinator, broker {}, did not respond.", coordinator.value));
@@ -172,16 +167,14 @@ Result<json::Object> get_traffic(const Call& call) {
 }
 
 Result<json::Object> get_controller(const Call& call) {
-  return request_controller_report(call, {.report = std::to_underlying(ReportKind::kControllerStatus)},
-                                   "its status");
+  return request_controller_report(call, client::controller_status_request(), "its status");
 }
 
 Result<json::Object> get_partition_history(const Call& call) {
   TRY_ASSIGN(const std::string topic, text_parameter(call, "topic"));
   TRY_ASSIGN(const int64_t partition, integer_parameter(call, "partition", {}));
   return request_controller_report(call,
-                                   {.report = std::to_underlying(ReportKind::kPartitionHistory),
-                                    .report_partition = {topic, static_cast<int32_t>(partition)}},
+                                   client::partition_history_request(topic, static_cast<int32_t>(partition)),
                                    "the history of partitions");
 }
 

@@ -10,6 +10,7 @@
 
 #include "client/topics.h"
 #include "console/api/call.h"
+#include "operations/admin/leader_offsets.h"
 #include "operations/admin/overview.h"
 
 namespace moldau::console {
@@ -21,22 +22,11 @@ inline constexpr Duration kBrokerWait = std::chrono::seconds(1);
 Error topic_error(std::string_view action, std::string_view topic, ErrorCode code,
                   std::optional<std::string_view> message = std::nullopt);
 
-// Sends a request that changes a topic.
-template <protocol::Message Request>
-Result<client::Reply<typename Request::Response>> request_topic_change(client::Cluster& cluster,
-                                                                       const Request& request) {
-  auto reply = cluster.ask(request);
-  if (!reply && reply.error().code == ErrorCode::kRequestTimedOut)
-    reply.error().message = "The cluster did not confirm the change in time. It may still take effect.";
-  return reply;
-}
-
-// Checks the results of a request that changes one topic.
-Status check_topic_result(std::string_view action, std::string_view topic, const auto& results) {
-  if (results.empty()) return std::unexpected(topic_error(action, topic, ErrorCode::kUnknownServerError));
-  const auto code = static_cast<ErrorCode>(results.front().error_code);
-  if (code == ErrorCode::kNone) return {};
-  return std::unexpected(topic_error(action, topic, code, results.front().error_message));
+// Words the failure of a request that changes something.
+inline Error unconfirmed_change(Error error) {
+  if (error.code == ErrorCode::kRequestTimedOut)
+    error.message = "The cluster did not confirm the change in time. It may still take effect.";
+  return error;
 }
 
 struct ConfigValue {
@@ -67,17 +57,5 @@ Result<client::Reply<typename Request::Response>> ask_controller_briefly(client:
                                                                          const Request& request) {
   return cluster.ask_broker(responsive_broker(cluster), request, kBrokerWait);
 }
-
-// Looks up one timestamp in partitions of one topic, with one request to each leader and no retry. Skips the leaders in
-// `unresponsive`, and adds those that do not respond within `wait`. The results are in the order of `partitions`.
-struct LeaderQuery {
-  std::string_view topic;
-  int64_t timestamp = client::kLatest;
-  bool read_committed = false;
-  Duration wait = kBrokerWait;
-};
-std::vector<client::FoundOffset> leader_offsets(client::Cluster& cluster, const LeaderQuery& query,
-                                                std::span<const client::PartitionInfo* const> partitions,
-                                                std::set<BrokerId>& unresponsive);
 
 }  // namespace moldau::console

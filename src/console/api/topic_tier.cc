@@ -4,9 +4,8 @@
 
 #include "admin/health/storage_report.h"
 #include "config/value.h"
-#include "console/api/broker_requests.h"
 #include "metadata/cluster_image.h"
-#include "protocol/messages/describe_cluster.h"
+#include "operations/storage/storage_nodes.h"
 #include "protocol/reports.h"
 
 namespace moldau::console {
@@ -20,15 +19,16 @@ std::map<int32_t, json::Value> find_page_tiers(const Call& call, const client::T
                                                Warnings& warnings) {
   std::map<int32_t, json::Value> tiers;
   if (!is_tiered_topic(call, page.name)) return tiers;
-  protocol::DescribeClusterRequest request;
-  request.storage.action = std::to_underlying(StorageAction::kDescribeTier);
-  request.storage.topic_name = page.name;
-  std::map<BrokerId, protocol::DescribeClusterRequest> requests;
+  std::set<int32_t> leaders;
   for (const client::PartitionInfo& partition : page.partitions)
-    if (partition.has_leader()) requests.emplace(partition.leader, request);
-  BrokerRequests brokers(call.cluster);
-  for (const auto& [leader, reply] : brokers.send(std::move(requests))) {
-    const auto report = health::read_storage_report(reply.message);
+    if (partition.has_leader()) leaders.insert(partition.leader.value);
+  client::StorageNodes nodes(call.cluster, call.cluster.short_timeout());
+  std::set<BrokerId> unresponsive;
+  for (const auto& [leader, report] :
+       nodes.ask(leaders, client::storage_query(StorageAction::kDescribeTier, page.name))) {
+    const ErrorCode error = report ? ErrorCode::kNone : report.error().code;
+    if (error == ErrorCode::kBrokerNotAvailable || error == ErrorCode::kRequestTimedOut)
+      unresponsive.emplace(leader);
     if (!report) continue;
     for (const health::TieredPartition& p : report->tier.partitions)
       if (p.is_loaded)
@@ -37,9 +37,9 @@ std::map<int32_t, json::Value> find_page_tiers(const Call& call, const client::T
                                           {"remote_bytes", p.remote_bytes},
                                           {"lag_bytes", p.lag_bytes}};
     for (const health::TierProblem& problem : report->tier.problems)
-      warnings.add(fmt::format("Broker {}: {}", leader.value, problem.message));
+      warnings.add(fmt::format("Broker {}: {}", leader, problem.message));
   }
-  warnings.add_unresponsive(brokers.unresponsive(), "remote sizes");
+  warnings.add_unresponsive(unresponsive, "remote sizes");
   return tiers;
 }
 

@@ -6,7 +6,6 @@
 #include <limits>
 #include <map>
 #include <tuple>
-#include <unordered_map>
 
 #include "console/api/handlers.h"
 #include "console/api/input.h"
@@ -16,9 +15,10 @@
 #include "console/api/warnings.h"
 #include "metadata/quorum_acks.h"
 #include "operations/admin/configs.h"
+#include "operations/admin/reassignments.h"
 #include "operations/admin/replica_lag.h"
-#include "protocol/messages/describe_log_dirs.h"
-#include "protocol/messages/list_partition_reassignments.h"
+#include "operations/admin/topic_changes.h"
+#include "operations/admin/topic_summaries.h"
 
 namespace moldau::console {
 namespace {
@@ -27,15 +27,6 @@ constexpr size_t kMaxSlowReplicas = 100;
 
 bool has_replica(const std::vector<int32_t>& replicas, int32_t id) {
   return std::ranges::find(replicas, id) != replicas.end();
-}
-
-int64_t count_placeholders(const client::PartitionInfo& partition) {
-  return std::ranges::count_if(partition.replicas, [](int32_t id) { return id < 0; });
-}
-
-bool has_broker_outside_isr(const client::PartitionInfo& partition) {
-  return std::ranges::any_of(partition.replicas,
-                             [&](int32_t id) { return id >= 0 && !has_replica(partition.isr, id); });
 }
 
 // A copy without the replicas that are offline, so that no request waits for a fenced broker.
@@ -47,107 +38,29 @@ client::TopicInfo without_offline_replicas(client::TopicInfo topic) {
 
 // ---- The list
 
-// The size of each partition: its leader's, or else that of the largest replica that was reported.
-class TopicSizes {
- public:
-  explicit TopicSizes(const std::vector<client::TopicInfo>& topics) : topics_(topics) {
-    places_.reserve(topics.size());
-    first_.reserve(topics.size() + 1);
-    first_.push_back(0);
-    for (size_t i = 0; i < topics.size(); ++i) {
-      places_.emplace(topics[i].name, i);
-      first_.push_back(first_.back() + topics[i].partitions.size());
-    }
-    sizes_.resize(first_.back());
-  }
-
-  void add(BrokerId broker, const protocol::DescribeLogDirsResponse::DescribeLogDirsTopic& reported) {
-    const auto place = places_.find(reported.name);
-    if (place == places_.end()) return;
-    const client::TopicInfo& topic = topics_[place->second];
-    for (const auto& replica : reported.partitions) {
-      const client::PartitionInfo* partition = topic.partition(replica.partition_index);
-      if (!partition || replica.is_future_key) continue;
-      auto& size = sizes_[first_[place->second] + static_cast<size_t>(partition - topic.partitions.data())];
-      size = std::max(size, Size{partition->leader == broker, replica.partition_size});
-    }
-  }
-
-  // Nothing if the size of a partition is unknown.
-  std::optional<int64_t> of(size_t topic) const {
-    int64_t sum = 0;
-    for (size_t i = first_[topic]; i < first_[topic + 1]; ++i) {
-      if (sizes_[i].bytes < 0) return std::nullopt;
-      sum += sizes_[i].bytes;
-    }
-    return sum;
-  }
-
- private:
-  struct Size {
-    bool from_leader = false;
-    int64_t bytes = -1;
-    auto operator<=>(const Size&) const = default;
-  };
-
-  const std::vector<client::TopicInfo>& topics_;
-  std::unordered_map<std::string_view, size_t> places_;  // in topics_
-  std::vector<size_t> first_;                            // each topic's first entry of sizes_
-  std::vector<Size> sizes_;
-};
-
-protocol::DescribeLogDirsRequest sizes_request(const std::vector<client::TopicInfo>& topics) {
-  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
-  if (topics.size() != 1) return request;
-  auto& wanted = request.topics.emplace().emplace_back();
-  wanted.topic = topics.front().name;
-  for (const client::PartitionInfo& partition : topics.front().partitions)
-    wanted.partitions.push_back(partition.index);
-  return request;
-}
-
-TopicSizes find_topic_sizes(client::Cluster& cluster, const std::vector<client::TopicInfo>& topics,
-                            Warnings& warnings) {
-  using SizesRequest = client::Cluster::Ask<protocol::DescribeLogDirsRequest>;
-  std::set<BrokerId> leaders, unresponsive;
-  for (const client::TopicInfo& topic : topics)
-    for (const client::PartitionInfo& partition : topic.partitions)
-      if (partition.has_leader()) leaders.insert(partition.leader);
-  std::vector<SizesRequest> requests;
-  requests.reserve(leaders.size());
-  for (const BrokerId leader : leaders) requests.push_back({leader, sizes_request(topics)});
-  const auto replies = cluster.ask_each(std::span<const SizesRequest>(requests),
-                                        protocol::DescribeLogDirsRequest::kVersions, kBrokerWait);
-  TopicSizes sizes(topics);
-  for (size_t i = 0; i < replies.size(); ++i) {
-    if (!replies[i]) {
-      unresponsive.insert(requests[i].broker);
-      continue;
-    }
-    for (const auto& directory : replies[i]->message.results)
-      for (const auto& topic : directory.topics) sizes.add(requests[i].broker, topic);
-  }
+json::Array topic_rows(client::Cluster& cluster, const std::vector<client::TopicInfo>& topics,
+                       bool with_sizes, Warnings& warnings) {
+  const client::TopicSummaries summaries =
+      client::summarize_topics(cluster, topics, with_sizes ? std::optional(kBrokerWait) : std::nullopt);
+  std::set<BrokerId> unresponsive;
+  for (const auto& [broker, error] : summaries.failures)
+    if (error.code != ErrorCode::kClusterAuthorizationFailed && error.code != ErrorCode::kKafkaStorageError)
+      unresponsive.emplace(broker);
   warnings.add_unresponsive(unresponsive, "sizes");
-  return sizes;
-}
-
-json::Object topic_summary(const client::TopicInfo& topic, std::optional<int64_t> size) {
-  size_t factor = topic.partitions.empty() ? 0 : std::numeric_limits<size_t>::max();
-  int64_t offline = 0, under_replicated = 0, placeholders = 0;
-  for (const client::PartitionInfo& partition : topic.partitions) {
-    factor = std::min(factor, partition.replicas.size());
-    offline += !partition.has_leader();
-    under_replicated += partition.has_leader() && has_broker_outside_isr(partition);
-    placeholders += count_placeholders(partition);
+  json::Array rows;
+  rows.reserve(topics.size());
+  for (size_t i = 0; i < topics.size(); ++i) {
+    const client::TopicSummary& summary = summaries.topics[i];
+    rows.push_back(json::Object{{"name", topics[i].name},
+                                {"internal", summary.internal},
+                                {"partitions", topics[i].partitions.size()},
+                                {"replication_factor", summary.replication_factor},
+                                {"offline", summary.offline},
+                                {"under_replicated", summary.lagging},
+                                {"placeholders", summary.placeholders},
+                                {"size_bytes", json::or_null(summary.size)}});
   }
-  return {{"name", topic.name},
-          {"internal", topic.internal},
-          {"partitions", topic.partitions.size()},
-          {"replication_factor", factor},
-          {"offline", offline},
-          {"under_replicated", under_replicated},
-          {"placeholders", placeholders},
-          {"size_bytes", json::or_null(size)}};
+  return rows;
 }
 
 // ---- One topic
@@ -199,22 +112,15 @@ std::optional<int64_t> sum_end_offsets(client::Cluster& cluster, const client::T
 
 void find_page_moves(client::Cluster& cluster, const client::TopicInfo& page, PageDetails& details,
                      Warnings& warnings) {
-  protocol::ListPartitionReassignmentsRequest request;
-  request.timeout_ms = static_cast<int32_t>(to_ms(kBrokerWait));
-  auto& wanted = request.topics.emplace().emplace_back();
-  wanted.name = page.name;
-  for (const client::PartitionInfo& partition : page.partitions)
-    wanted.partition_indexes.push_back(partition.index);
-  const auto reply = ask_controller_briefly(cluster, request);
-  const ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
-  if (error == ErrorCode::kClusterAuthorizationFailed) return;
-  if (error != ErrorCode::kNone)
-    return warnings.add("No active controller responded, so reassignments are missing.");
-  for (const auto& topic : reply->message.topics) {
-    for (const auto& partition : topic.partitions) {
-      details[partition.partition_index].adding = partition.adding_replicas;
-      details[partition.partition_index].removing = partition.removing_replicas;
-    }
+  const auto running = client::running_reassignments(cluster, responsive_broker(cluster), kBrokerWait, &page);
+  if (!running) {
+    if (running.error().code != ErrorCode::kClusterAuthorizationFailed)
+      warnings.add("No active controller responded, so reassignments are missing.");
+    return;
+  }
+  for (const client::Reassignment& each : *running) {
+    details[each.partition].adding = each.adding;
+    details[each.partition].removing = each.removing;
   }
 }
 
@@ -249,7 +155,7 @@ json::Object partition_to_json(const client::PartitionInfo& partition, const Par
           {"leader", partition.has_leader() ? json::Value(partition.leader.value) : json::Value()},
           {"start_offset", json::or_null(details.start_offset)},
           {"end_offset", json::or_null(details.end_offset)},
-          {"placeholders", count_placeholders(partition)},
+          {"placeholders", client::count_placeholders(partition)},
           {"replicas", std::move(replicas)}};
 }
 
@@ -320,10 +226,7 @@ void add_slow_replicas(const QuorumTopic& topic, const std::vector<client::Laggi
 Result<json::Object> list_topics(const Call& call) {
   TRY_ASSIGN(const auto topics, client::all_topics(call.cluster));
   Warnings warnings;
-  const TopicSizes sizes = find_topic_sizes(call.cluster, topics, warnings);
-  json::Array listed;
-  listed.reserve(topics.size());
-  for (size_t i = 0; i < topics.size(); ++i) listed.push_back(topic_summary(topics[i], sizes.of(i)));
+  json::Array listed = topic_rows(call.cluster, topics, true, warnings);
   return json::Object{{"topics", std::move(listed)}, {"warnings", warnings.to_json()}};
 }
 
@@ -357,7 +260,7 @@ Result<json::Object> get_topic(const Call& call) {
   }
   return json::Object{{"name", topic.name},
                       {"id", topic.id.text()},
-                      {"internal", topic.internal},
+                      {"internal", client::is_system_topic(topic.name)},
                       {"partition_count", partition_count},
                       {"matching", matching},
                       {"brokers", std::move(brokers)},
@@ -371,8 +274,7 @@ Result<json::Object> get_topic_summary(const Call& call) {
   TRY_ASSIGN(topics.front(), topic_of_call(call));
   Warnings warnings;
   const auto ends = sum_end_offsets(call.cluster, topics.front(), warnings);
-  json::Object summary = topic_summary(
-      topics.front(), with_size ? find_topic_sizes(call.cluster, topics, warnings).of(0) : std::nullopt);
+  json::Object summary = topic_rows(call.cluster, topics, with_size, warnings).front().as_object();
   summary["id"] = topics.front().id.text();
   summary["end_offsets"] = json::or_null(ends);
   if (auto mirror = find_topic_mirror(call, topics.front().name, with_size))

@@ -4,9 +4,7 @@
 #include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "metadata/topic_names.h"
-#include "operations/admin/transaction_requests.h"
-#include "protocol/messages/describe_transactions.h"
-#include "protocol/messages/list_transactions.h"
+#include "operations/admin/coordinator_lists.h"
 
 namespace moldau::console {
 namespace {
@@ -38,33 +36,11 @@ json::Object transaction_json(const client::TransactionDescription& t, WallMs no
 Result<json::Object> list_transactions(const Call& call) {
   Warnings warnings;
   BrokerRequests brokers(call.cluster);
-  const protocol::ListTransactionsRequest filter{
-      .state_filters = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}};
-  TRY_ASSIGN(const auto listed,
-             brokers.list_at_coordinators(kTransactionStateTopic, filter, "transactions", warnings));
-  std::map<BrokerId, protocol::DescribeTransactionsRequest> requests;
-  size_t not_described = 0;
-  for (const auto& [broker, reply] : listed) {
-    for (const auto& transaction : reply->transaction_states) {
-      auto& ids = requests[broker].transactional_ids;
-      if (ids.size() < kMaxTransactionsPerCoordinator)
-        ids.push_back(transaction.transactional_id);
-      else
-        ++not_described;
-    }
-  }
+  TRY_ASSIGN(const auto coordinators, brokers.coordinators(kTransactionStateTopic, "transactions", warnings));
+  auto [open, errors, not_described] =
+      client::list_running_transactions(brokers, coordinators, kMaxTransactionsPerCoordinator);
+  brokers.warn_of_gaps(errors, "transactions", warnings);
   if (not_described > 0) warnings.add("Too many transactions are open, so the oldest ones may be missing.");
-
-  std::vector<client::TransactionDescription> open;
-  for (const auto& [broker, reply] : brokers.send(std::move(requests))) {
-    for (auto& transaction : client::read_transactions(reply.message, broker)) {
-      if (transaction && transaction->is_running())  // it may have ended since it was listed
-        open.push_back(std::move(*transaction));
-      else if (!transaction && is_retriable(transaction.error().code))
-        warnings.add(BrokerRequests::incomplete_list(broker, transaction.error().code, "transactions"));
-    }
-  }
-  warnings.add_unresponsive(brokers.unresponsive(), "transactions");
   std::ranges::sort(open, {}, [](const client::TransactionDescription& t) {
     return std::tuple(t.start_time < 0, t.start_time, std::string_view(t.transactional_id));
   });

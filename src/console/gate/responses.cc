@@ -31,6 +31,7 @@ int http_status(ErrorCode code) {
     case kStaleMemberEpoch:
     case kFencedMemberEpoch:
     case kDuplicateResource:
+    case kOperationNotAttempted:
     case kInvalidTxnState: return 409;
     case kMessageTooLarge:
     case kRecordListTooLarge: return 413;

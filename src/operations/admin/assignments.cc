@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "metadata/topic_names.h"
+#include "operations/admin/disk_space.h"
 #include "operations/admin/reassign_plan.h"
+#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
@@ -104,6 +106,29 @@ Result<Assignments> current_assignments(Cluster& cluster) {
   if (view.is_current) return view;
   return fail(ErrorCode::kRequestTimedOut,
               "the broker's metadata is behind the controller's; try again, or use another broker");
+}
+
+Result<std::map<int32_t, bool>> registered_brokers(Cluster& cluster) {
+  TRY_ASSIGN(const auto active, cluster.metadata({}));
+  std::map<int32_t, bool> all;
+  for (const auto& broker : active->brokers) all[broker.node_id] = false;
+  protocol::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  if (const auto reply = cluster.ask(request, {2, protocol::DescribeClusterRequest::kVersions.last}))
+    for (const auto& broker : (*reply)->brokers) all.try_emplace(broker.broker_id, true);
+  return all;
+}
+
+Result<std::vector<Error>> check_plan(Cluster& cluster, const Assignments& view,
+                                      std::span<const ReassignmentWish> moves) {
+  TRY_ASSIGN(const auto brokers, registered_brokers(cluster));
+  std::set<int32_t> registered;
+  for (const auto& entry : brokers) registered.insert(entry.first);
+  for (const TopicInfo& topic : view.topics)  // for a cluster that does not list its fenced brokers
+    for (const PartitionInfo& partition : topic.partitions)
+      for (const int32_t id : partition.offline)
+        if (id >= 0) registered.insert(id);
+  return check_moves(moves, view.topics, registered, cordoned_brokers(cluster));
 }
 
 // A broker reports the offset of the last metadata record that it has applied as the epoch of its features (KIP-584).

@@ -26,6 +26,12 @@ Result<Assignments> read_assignments(Cluster& cluster, std::optional<BrokerId> s
 // Also fails if the view is not current.
 Result<Assignments> current_assignments(Cluster& cluster);
 
+// check_moves() with the cluster's present state.
+Result<std::vector<Error>> check_plan(Cluster& cluster, const Assignments& view,
+                                      std::span<const ReassignmentWish> moves);
+// With whether each is fenced. Before Kafka 4.0, those that are fenced cannot be listed.
+Result<std::map<int32_t, bool>> registered_brokers(Cluster& cluster);
+
 // Waits until the broker has applied all that the controller has committed by now. False: it has not, after a quarter of the
 // cluster's timeout. A cluster that does not describe its quorum is taken to be current.
 bool await_current_metadata(Cluster& cluster, std::optional<BrokerId> source = std::nullopt);

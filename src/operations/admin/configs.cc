@@ -9,6 +9,7 @@
 #include "config/value.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/list_config_resources.h"
 
 namespace moldau::client {
 namespace {
@@ -80,7 +81,8 @@ Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
     index[{kind, resources[i].name}] = i;
     auto& request = requests[broker];
     request.resources.push_back({kind, resources[i].name, selection.keys});
-    request.include_synonyms = request.include_documentation = selection.details;
+    request.include_documentation = selection.details;
+    request.include_synonyms = selection.details || selection.synonyms;
   }
   const auto take = [&](const protocol::DescribeConfigsResponse& response) {
     for (const auto& result : response.results) {
@@ -105,16 +107,80 @@ Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
   return out;
 }
 
+std::map<int32_t, ResourceConfigs> describe_brokers(Cluster& cluster, const std::set<int32_t>& brokers,
+                                                    const ConfigSelection& selection, Duration limit) {
+  using Request = protocol::DescribeConfigsRequest;
+  std::map<int32_t, std::string> names;  // the requests refer to them
+  std::vector<Cluster::Ask<Request>> asks;
+  for (const int32_t id : brokers) {
+    Request request;
+    request.include_synonyms = selection.synonyms;
+    request.resources.push_back(
+        {std::to_underlying(ConfigKind::kBroker), names[id] = std::to_string(id), selection.keys});
+    asks.push_back({BrokerId(id), std::move(request)});
+  }
+  const auto replies = cluster.ask_each(std::span(std::as_const(asks)), Request::kVersions, limit);
+  std::map<int32_t, ResourceConfigs> configs;
+  for (size_t i = 0; i < replies.size(); ++i)
+    if (replies[i] && !replies[i]->message.results.empty())
+      configs[asks[i].broker.value] = read_result(replies[i]->message.results.front());
+  return configs;
+}
+
+Result<std::vector<ConfigResource>> list_config_resources(Cluster& cluster,
+                                                          const std::vector<ConfigKind>& kinds) {
+  protocol::ListConfigResourcesRequest request;
+  for (const ConfigKind kind : kinds) request.resource_types.push_back(std::to_underlying(kind));
+  protocol::VersionRange versions = protocol::ListConfigResourcesRequest::kVersions;
+  if (kinds != std::vector{ConfigKind::kClientMetrics}) versions.first = 1;
+  TRY_ASSIGN(const auto reply, cluster.ask(request, versions));
+  if (reply->error_code != 0)
+    return std::unexpected(answer_error("the configured groups and subscriptions", reply->error_code));
+  std::vector<ConfigResource> resources;
+  for (const auto& each : reply->config_resources)
+    resources.push_back({ConfigKind{each.resource_type}, std::string(each.resource_name)});
+  return resources;
+}
+
+Result<std::vector<ConfigOutcome>> alter_configs(Cluster& cluster, std::span<const ResourceChanges> resources,
+                                                 bool validate_only) {
+  std::map<std::optional<BrokerId>, protocol::IncrementalAlterConfigsRequest> requests;
+  std::multimap<std::pair<int8_t, std::string_view>, size_t> places;
+  for (size_t i = 0; i < resources.size(); ++i) {
+    const auto& [resource, changes] = resources[i];
+    TRY_ASSIGN(const auto broker, broker_of(resource));
+    requests[broker].validate_only = validate_only;
+    auto& entry = requests[broker].resources.emplace_back();
+    entry.resource_type = std::to_underlying(resource.kind);
+    entry.resource_name = resource.name;
+    for (const ConfigChange& change : changes)
+      entry.configs.push_back({change.key, std::to_underlying(change.operation), change.value});
+    places.emplace(std::pair(entry.resource_type, entry.resource_name), i);
+  }
+  std::vector<ConfigOutcome> outcomes(resources.size(), {std::to_underlying(ErrorCode::kUnknownServerError)});
+  const auto set = [&](const auto& named, const ConfigOutcome& outcome) {
+    for (auto [at, end] = places.equal_range({named.resource_type, named.resource_name}); at != end; ++at)
+      outcomes[at->second] = outcome;
+  };
+  for (const auto& [broker, request] : requests) {
+    const auto reply = broker ? cluster.ask_broker(*broker, request) : cluster.ask(request);
+    if (!reply && !broker) return std::unexpected(reply.error());
+    if (reply)
+      for (const auto& result : reply->message.responses)
+        set(result, {result.error_code, std::optional<std::string>(result.error_message)});
+    else
+      for (const auto& entry : request.resources)
+        set(entry, {std::to_underlying(reply.error().code), reply.error().message, false});
+  }
+  return outcomes;
+}
+
 Status alter_config(Cluster& cluster, const ConfigResource& resource, const std::string& subject,
                     std::string_view key, config::Operation operation, std::string_view value) {
-  protocol::IncrementalAlterConfigsRequest request;
-  request.resources.push_back(
-      {static_cast<int8_t>(resource.kind), resource.name, {{key, static_cast<int8_t>(operation), value}}});
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  for (const auto& result : reply->responses)
-    if (result.error_code != 0)
-      return std::unexpected(answer_error(subject, result.error_code, result.error_message));
-  return {};
+  const ResourceChanges one{resource, {{std::string(key), operation, std::string(value)}}};
+  TRY_ASSIGN(const auto outcomes, alter_configs(cluster, std::span(&one, 1), false));
+  if (outcomes.front().error_code == 0) return {};
+  return std::unexpected(answer_error(subject, outcomes.front().error_code, outcomes.front().error_message));
 }
 
 std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs) {

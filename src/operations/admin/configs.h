@@ -1,6 +1,7 @@
 // Configuration of topics, brokers and groups, as DescribeConfigs shows it.
 #pragma once
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -52,12 +53,38 @@ struct ResourceConfigs {
 struct ConfigSelection {
   std::optional<std::vector<std::string_view>> keys;  // nullopt: all
   bool details = false;
+  bool synonyms = false;  // without the documentation
 };
 
 // One answer a resource. What concerns one broker is asked of that broker.
 Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
                                                       std::span<const ConfigResource> resources,
                                                       const ConfigSelection& selection = {});
+
+// Of these brokers at once. Leaves out those that do not respond within `limit`.
+std::map<int32_t, ResourceConfigs> describe_brokers(Cluster& cluster, const std::set<int32_t>& brokers,
+                                                    const ConfigSelection& selection, Duration limit);
+// The resources of these kinds that have a configuration. Older brokers can list only subscriptions.
+Result<std::vector<ConfigResource>> list_config_resources(Cluster& cluster,
+                                                          const std::vector<ConfigKind>& kinds);
+
+struct ConfigChange {
+  std::string key;
+  config::Operation operation = config::Operation::kSet;
+  std::optional<std::string> value{};
+};
+struct ResourceChanges {
+  ConfigResource resource;
+  std::vector<ConfigChange> changes;  // atomic
+};
+struct ConfigOutcome {
+  int16_t error_code = 0;
+  std::optional<std::string> error_message{};
+  bool is_answered = true;  // false: the resource is a broker that did not respond, and the message says so
+};
+// One outcome for each resource. What concerns one broker goes to that broker.
+Result<std::vector<ConfigOutcome>> alter_configs(Cluster& cluster, std::span<const ResourceChanges> resources,
+                                                 bool validate_only);
 
 // `subject` names the resource in an error.
 Status alter_config(Cluster& cluster, const ConfigResource& resource, const std::string& subject,

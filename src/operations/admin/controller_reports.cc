@@ -23,13 +23,21 @@ Result<json::Value> request_quorum_report(Cluster& cluster, const protocol::Desc
 
 }  // namespace
 
+protocol::DescribeQuorumRequest controller_status_request() {
+  return {.report = std::to_underlying(ReportKind::kControllerStatus)};
+}
+
+protocol::DescribeQuorumRequest partition_history_request(std::string_view topic, int32_t partition) {
+  return {.report = std::to_underlying(ReportKind::kPartitionHistory),
+          .report_partition = {topic, partition}};
+}
+
 Result<json::Value> request_controller_status(Cluster& cluster) {
-  return request_quorum_report(cluster, {.report = std::to_underlying(ReportKind::kControllerStatus)});
+  return request_quorum_report(cluster, controller_status_request());
 }
 
 Result<json::Value> request_partition_history(Cluster& cluster, std::string_view topic, int32_t partition) {
-  return request_quorum_report(cluster, {.report = std::to_underlying(ReportKind::kPartitionHistory),
-                                         .report_partition = {topic, partition}});
+  return request_quorum_report(cluster, partition_history_request(topic, partition));
 }
 
 }  // namespace moldau::client

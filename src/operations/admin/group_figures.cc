@@ -14,6 +14,17 @@ namespace {
 constexpr size_t kGroupsPerOffsetFetch = 50;
 constexpr protocol::VersionRange kBatchedOffsetFetch{8, kOffsetFetchVersions.last};
 
+GroupOffsets offsets_in(const protocol::OffsetFetchResponse::OffsetFetchResponseGroup& group) {
+  GroupOffsets offsets;
+  for (const auto& topic : group.topics)
+    for (const auto& partition : topic.partitions)
+      if (partition.error_code == 0 && partition.committed_offset >= 0)
+        offsets.committed.emplace_hint(offsets.committed.end(),
+                                       TopicPartitionName{std::string(topic.name), partition.partition_index},
+                                       partition.committed_offset);
+  return offsets;
+}
+
 }  // namespace
 
 std::string type_of(const ListedGroup& group) {
@@ -30,28 +41,28 @@ bool GroupFigures::accepts(int16_t code) {
 
 // ---- members
 
-int64_t GroupFigures::member_count(const auto& described) const {
-  if (!options_.topic) return std::ssize(described.members);
-  const Result<GroupInfo> group = read_group(described);
-  if (!group) return 0;
-  return std::ranges::count_if(group->members, [this](const GroupMember& member) {
-    return member.assignment.contains(*options_.topic);
-  });
-}
-
 void GroupFigures::take_members(const auto& replies) {
-  for (const auto& [broker, reply] : replies)
-    for (const auto& group : reply->groups)
-      if (accepts(group.error_code)) members_[std::string(group.group_id)] = member_count(group);
+  for (const auto& [broker, reply] : replies) {
+    for (const auto& described : reply->groups) {
+      if (!accepts(described.error_code)) continue;
+      const std::string id(described.group_id);
+      std::vector<GroupMember>& members = infos_[id].members =
+          read_group(described).value_or(GroupInfo()).members;
+      members_[id] = std::ranges::count_if(members, [this](const GroupMember& member) {
+        return !options_.topic || member.assignment.contains(*options_.topic);
+      });
+    }
+  }
 }
 
-void GroupFigures::count_members(std::span<const ListedGroup> groups) {
+void GroupFigures::describe(std::span<const ListedGroup> groups) {
   std::map<BrokerId, protocol::DescribeGroupsRequest> classic;
   std::map<BrokerId, protocol::ConsumerGroupDescribeRequest> consumer;
   std::map<BrokerId, protocol::ShareGroupDescribeRequest> share;
   std::map<BrokerId, protocol::StreamsGroupDescribeRequest> streams;
   for (const ListedGroup& group : groups) {
     const std::string type = type_of(group);
+    infos_[group.name] = {.name = group.name, .type = type, .subscribes = !group.protocol.empty()};
     if (group.state == "Empty")
       members_[group.name] = 0;
     else if (type == "classic")
@@ -71,19 +82,15 @@ void GroupFigures::count_members(std::span<const ListedGroup> groups) {
 
 // ---- offsets
 
-void GroupFigures::keep_offsets(const auto& group) {
-  std::vector<PartitionLag> kept;
-  for (const auto& topic : group.topics) {
-    if (!counts(topic.name)) continue;
-    auto& ends = ends_[std::string(topic.name)];
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code != 0 || partition.committed_offset < 0) continue;
-      ends.try_emplace(partition.partition_index);
-      kept.push_back({{std::string(topic.name), partition.partition_index}, partition.committed_offset, {}});
-    }
-  }
-  offsets_ += kept.size();
-  if (!kept.empty()) awaiting_ends_.push_back(&(partitions_[std::string(group.group_id)] = std::move(kept)));
+void GroupFigures::keep(std::string_view group, const GroupOffsets& offsets) {
+  const auto info = infos_.find(group);
+  if (info == infos_.end()) return;
+  GroupLags lags(info->second, offsets);
+  std::erase_if(lags.partitions,
+                [this](const PartitionLag& partition) { return !counts(partition.name.topic); });
+  std::erase_if(lags.whole_topics, [this](const std::string& topic) { return !counts(topic); });
+  offsets_ += lags.partitions.size();
+  if (!lags.partitions.empty()) lags_[info->first] = std::move(lags);
 }
 
 void GroupFigures::fetch_offsets(std::span<const ListedGroup> groups) {
@@ -93,17 +100,7 @@ void GroupFigures::fetch_offsets(std::span<const ListedGroup> groups) {
       requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
   for (const auto& [broker, reply] : brokers_.send(std::move(requests), kBatchedOffsetFetch))
     for (const auto& group : reply->groups)
-      if (accepts(group.error_code)) keep_offsets(group);
-}
-
-void GroupFigures::keep_share_lags(std::string_view group, const GroupOffsets& offsets) {
-  if (!offsets.errors.empty()) warn_(kShareOffsetsMissing);
-  for (const auto& [name, lag] : offsets.share_lags) {
-    if (!counts(name.topic)) continue;
-    const auto start = offsets.committed.find(name);
-    partitions_[std::string(group)].push_back(
-        {name, start == offsets.committed.end() ? std::nullopt : std::optional(start->second), lag});
-  }
+      if (accepts(group.error_code)) keep(group.group_id, offsets_in(group));
 }
 
 void GroupFigures::fetch_share_lags(std::span<const ListedGroup> groups) {
@@ -113,11 +110,11 @@ void GroupFigures::fetch_share_lags(std::span<const ListedGroup> groups) {
       requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
   for (const auto& [broker, reply] : brokers_.send(std::move(requests)))
     for (const auto& group : reply->groups)
-      if (accepts(group.error_code)) keep_share_lags(group.group_id, *read_share_offsets(group));
+      if (accepts(group.error_code)) keep(group.group_id, *read_share_offsets(group));
 }
 
 void GroupFigures::read(std::span<const ListedGroup> groups) {
-  count_members(groups);
+  describe(groups);
   for (auto rest = groups; !rest.empty();) {
     if (offsets_ > options_.max_offsets) {
       warn_(
@@ -130,24 +127,24 @@ void GroupFigures::read(std::span<const ListedGroup> groups) {
     fetch_offsets(batch);
     fetch_share_lags(batch);
   }
-  read_end_offsets(brokers_, ends_, warn_);
-  for (std::vector<PartitionLag>* partitions : awaiting_ends_)
-    for (PartitionLag& partition : *partitions)
-      partition.lag = consumer_lag(partition.offset, ends_[partition.name.topic][partition.name.partition]);
+  std::vector<GroupLags*> all;
+  all.reserve(lags_.size());
+  for (auto& entry : lags_) all.push_back(&entry.second);
+  read_lags(brokers_, all, warn_);
 }
 
 void GroupFigures::read_ages(std::span<const ListedGroup> groups) {
   std::vector<PartitionLag*> all;
   for (const ListedGroup& group : groups)
-    if (const auto found = partitions_.find(group.name); found != partitions_.end())
-      for (PartitionLag& partition : found->second) all.push_back(&partition);
+    if (const auto found = lags_.find(group.name); found != lags_.end())
+      for (PartitionLag& partition : found->second.partitions) all.push_back(&partition);
   client::read_ages(brokers_, all, warn_);
 }
 
 // ---- results
 
 bool GroupFigures::consumes(const ListedGroup& group) const {
-  return partitions_.contains(group.name) || members(group) > 0;
+  return lags_.contains(group.name) || members(group) > 0;
 }
 
 std::optional<int64_t> GroupFigures::members(const ListedGroup& group) const {
@@ -156,8 +153,8 @@ std::optional<int64_t> GroupFigures::members(const ListedGroup& group) const {
 }
 
 TotalLag GroupFigures::lag(const ListedGroup& group) const {
-  const auto found = partitions_.find(group.name);
-  return found == partitions_.end() ? TotalLag{} : total_lag(found->second);
+  const auto found = lags_.find(group.name);
+  return found == lags_.end() ? TotalLag{} : total_lag(found->second.partitions);
 }
 
 void GroupFigures::sort(std::vector<ListedGroup>& groups, GroupOrder order) const {

@@ -41,22 +41,19 @@ class GroupFigures {
  private:
   bool counts(std::string_view topic) const { return !options_.topic || topic == *options_.topic; }
   bool accepts(int16_t code);
-  void count_members(std::span<const ListedGroup> groups);
+  void describe(std::span<const ListedGroup> groups);
   void take_members(const auto& replies);
-  int64_t member_count(const auto& described) const;
   void fetch_offsets(std::span<const ListedGroup> groups);
-  void keep_offsets(const auto& group);
   void fetch_share_lags(std::span<const ListedGroup> groups);
-  void keep_share_lags(std::string_view group, const GroupOffsets& offsets);
+  void keep(std::string_view group, const GroupOffsets& offsets);
 
   BrokerRequests& brokers_;
   const Options options_;
   const LagWarner warn_;
-  std::map<std::string, int64_t> members_;                       // by group id
-  std::map<std::string, std::vector<PartitionLag>> partitions_;  // likewise
-  std::vector<std::vector<PartitionLag>*> awaiting_ends_;  // those of the groups that are not share groups
+  std::map<std::string, int64_t> members_;               // by group id
+  std::map<std::string, GroupInfo, std::less<>> infos_;  // likewise
+  std::map<std::string, GroupLags> lags_;
   size_t offsets_ = 0;
-  EndOffsets ends_;
 };
 
 }  // namespace moldau::client

@@ -88,8 +88,10 @@ std::optional<PartitionLoad> LoadSamples::load_of(const std::string& topic,
 }
 
 bool LoadSamples::lacks_counters() const {
-  return std::ranges::any_of(before.replicas,
-                             [](const auto& entry) { return entry.second.produced_bytes < 0; });
+  return std::ranges::any_of(before.replicas, [](const auto& topic) {
+    return std::ranges::any_of(topic.second,
+                               [](const auto& entry) { return entry.second.produced_bytes < 0; });
+  });
 }
 
 Status LoadSamples::limit_room(const std::vector<TopicInfo>& topics, int32_t max_disk_percent,

@@ -20,7 +20,15 @@ struct PlannedOffset {
   TopicPartitionName name;
   std::optional<int64_t> before;
   int64_t after = 0, end = 0;
+  int64_t skipped = 0;  // offsets that the group has yet to read, and then never reads
 };
+
+// For a reset of a whole group: the partitions of its offsets, and unless the target is relative to these, all that it is to read.
+// Those that no longer exist are left out.
+Result<std::vector<TopicPartitionName>> partitions_to_reset(Cluster& cluster, const GroupInfo& group,
+                                                            const GroupOffsets& offsets, ResetTarget target);
+// A reset by time is meant to replay. One sentence if it skips unread records instead. Pure.
+std::vector<std::string> losses_by_reset(std::span<const PlannedOffset> plans, ResetTarget target);
 
 // The offsets that plan_reset() needs: the same number of queries for each partition, in the order of `names`.
 std::vector<OffsetQuery> reset_queries(std::span<const TopicPartitionName> names, ResetTarget target);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/topics.h"
+#include "operations/admin/topic_changes.h"
 
 namespace moldau::client {
 
@@ -18,12 +19,20 @@ Result<Reply<protocol::DescribeClusterResponse>> describe_cluster(Cluster& clust
   return reply;
 }
 
+Result<int32_t> cluster_operations(Cluster& cluster) {
+  TRY_ASSIGN(const auto reply,
+             cluster.ask(protocol::DescribeClusterRequest{.include_cluster_authorized_operations = true}));
+  if (reply->error_code != 0)
+    return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
+  return reply->cluster_authorized_operations;
+}
+
 Result<PartitionTotals> count_partitions(Cluster& cluster) {
   TRY_ASSIGN(const auto topics, all_topics(cluster));
   PartitionTotals counts;
   counts.topics = static_cast<int64_t>(topics.size());
   for (const TopicInfo& topic : topics) {
-    counts.internal_topics += topic.internal;
+    counts.internal_topics += topic.internal || is_system_topic(topic.name);
     for (const PartitionInfo& partition : topic.partitions) {
       ++counts.partitions;
       counts.under_replicated += partition.under_replicated();

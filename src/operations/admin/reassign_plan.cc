@@ -79,8 +79,7 @@ class MovePlanner {
   }
   BrokerRole role_of(int32_t id) const {
     if (must_leave(id)) return BrokerRole::kLeaves;
-    if (!may_use(wish_, id)) return BrokerRole::kFixed;
-    return wish_.spare.contains(id) ? BrokerRole::kSpare : BrokerRole::kReceives;
+    return may_use(wish_, id) ? BrokerRole::kReceives : BrokerRole::kFixed;
   }
 
   void add(size_t number, const TopicInfo& topic, const PartitionInfo& p) {
@@ -106,12 +105,13 @@ class MovePlanner {
       return fail(ErrorCode::kInvalidReplicaAssignment,
                   fmt::format("{}: no broker of a suitable rack has room for it below {} % of its disk", name,
                               wish_.max_disk_percent));
-    const auto usable = std::ranges::count_if(brokers_, [](const auto& entry) {
-      return entry.second.role == BrokerRole::kReceives || entry.second.role == BrokerRole::kSpare;
-    });
+    const auto usable = std::ranges::count_if(
+        brokers_, [](const auto& entry) { return entry.second.role == BrokerRole::kReceives; });
     return fail(
         ErrorCode::kInvalidReplicationFactor,
-        fmt::format("{}: {} replicas need as many brokers, but only {} can be used", name, p.factor, usable));
+        fmt::format(
+            "{}: {} replicas need as many brokers, but only {} can be used{}", name, p.factor, usable,
+            wish_.cordoned.empty() ? "" : fmt::format(" (cordoned: {})", fmt::join(wish_.cordoned, ", "))));
   }
 
   const MoveWish& wish_;
@@ -195,6 +195,41 @@ std::vector<ReassignmentWish> wishes_of(std::span<const Move> moves) {
   wishes.reserve(moves.size());
   for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
   return wishes;
+}
+
+std::vector<Error> check_moves(std::span<const ReassignmentWish> moves, const std::vector<TopicInfo>& topics,
+                               const std::set<int32_t>& registered, const std::set<int32_t>& cordoned) {
+  std::vector<Error> errors;
+  for (const auto& [topic, index, replicas] : moves) {
+    const auto refuse = [&, &topic = topic, index = index](ErrorCode code, const std::string& why) {
+      errors.push_back(answer_error(fmt::format("{}-{}", topic, index), std::to_underlying(code), why));
+    };
+    const PartitionInfo* partition = find_partition(topics, topic, index);
+    if (!partition) refuse(ErrorCode::kUnknownTopicOrPartition, "there is no such partition");
+    if (!partition || !replicas) continue;
+    for (const int32_t id : *replicas) {
+      if (!registered.contains(id))
+        refuse(ErrorCode::kInvalidReplicaAssignment, fmt::format("broker {} is not registered", id));
+      else if (cordoned.contains(id) && std::ranges::count(partition->replicas, id) == 0)
+        refuse(ErrorCode::kInvalidReplicaAssignment, fmt::format("broker {} is cordoned", id));
+    }
+  }
+  return errors;
+}
+
+std::vector<std::string> losses_of_replicas(std::span<const ReassignmentWish> moves,
+                                            const std::vector<TopicInfo>& targets) {
+  std::map<std::string_view, std::pair<size_t, size_t>> factors;
+  for (const auto& [topic, index, replicas] : moves) {
+    const PartitionInfo* partition = find_partition(targets, topic, index);
+    if (partition && replicas && replicas->size() < partition->replicas.size())
+      factors.try_emplace(topic, partition->replicas.size(), replicas->size());
+  }
+  std::vector<std::string> losses;
+  losses.reserve(factors.size());
+  for (const auto& [topic, factor] : factors)
+    losses.push_back(fmt::format("topic {} goes from {} replicas to {}", topic, factor.first, factor.second));
+  return losses;
 }
 
 }  // namespace moldau::client

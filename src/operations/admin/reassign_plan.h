@@ -39,11 +39,11 @@ struct MoveWish {
   std::optional<int32_t> replication_factor;  // nullopt: as it is
   PlacementGoal goal{};
   int32_t max_disk_percent = 85;  // for the goals `size` and `traffic`
-  std::set<int32_t> spare{};      // brokers that get a replica only if no other can take it
+  std::set<int32_t> cordoned{};   // brokers that get no replica
 };
 
 inline bool may_use(const MoveWish& wish, int32_t id) {
-  return !wish.from.contains(id) && (wish.to.empty() || wish.to.contains(id));
+  return !wish.from.contains(id) && !wish.cordoned.contains(id) && (wish.to.empty() || wish.to.contains(id));
 }
 
 struct LoadSamples;
@@ -58,5 +58,12 @@ struct MovePlan {
 Result<MovePlan> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
                             const MoveWish& wish, const LoadSamples* samples = nullptr);
 std::vector<ReassignmentWish> wishes_of(std::span<const Move> moves);
+
+// Why the controller would refuse some of the moves, so that none is started. `topics` is sorted by name.
+std::vector<Error> check_moves(std::span<const ReassignmentWish> moves, const std::vector<TopicInfo>& topics,
+                               const std::set<int32_t>& registered, const std::set<int32_t>& cordoned);
+// A sentence for each topic that the moves leave with fewer replicas. `targets` is sorted by name.
+std::vector<std::string> losses_of_replicas(std::span<const ReassignmentWish> moves,
+                                            const std::vector<TopicInfo>& targets);
 
 }  // namespace moldau::client

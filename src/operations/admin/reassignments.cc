@@ -30,6 +30,20 @@ Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster) {
   return read_reassignments(reply.message);
 }
 
+Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster, BrokerId broker, Duration limit,
+                                                        const TopicInfo* only) {
+  protocol::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = cluster.timeout_ms();
+  if (only) {
+    auto& wanted = request.topics.emplace().emplace_back();
+    wanted.name = only->name;
+    for (const PartitionInfo& partition : only->partitions)
+      wanted.partition_indexes.push_back(partition.index);
+  }
+  TRY_ASSIGN(const auto reply, cluster.ask_broker(broker, request, limit));
+  return read_reassignments(reply.message);
+}
+
 std::map<std::string, size_t> replication_factors(Cluster& cluster, std::span<const TopicInfo> topics,
                                                   const std::set<BrokerId>& unresponsive) {
   std::map<std::string, size_t> factors;
@@ -37,18 +51,19 @@ std::map<std::string, size_t> replication_factors(Cluster& cluster, std::span<co
   bool may_be_adding = false;  // a reassignment lasts only while a replica is out of sync
   for (const TopicInfo& topic : topics) {
     factors[topic.name] = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
-    may_be_adding |= !topic.partitions.empty() && topic.partitions.front().under_replicated();
+    if (topic.partitions.empty()) continue;
+    const PartitionInfo& first = topic.partitions.front();
+    may_be_adding |= std::ranges::any_of(
+        first.replicas, [&](int32_t id) { return id >= 0 && std::ranges::count(first.isr, id) == 0; });
   }
   if (!may_be_adding) return factors;
   const auto responded = cluster.reachable();
   for (const auto& [id, known] : cluster.brokers())
     if (!unresponsive.contains(id) && (broker == kNoBroker || (responded && known.address == *responded)))
       broker = id;
-  protocol::ListPartitionReassignmentsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  const auto reply = cluster.ask_broker(broker, request, cluster.short_timeout() / 2);
-  if (!reply) return factors;
-  for (const Reassignment& each : read_reassignments(reply->message).value_or(std::vector<Reassignment>()))
+  const auto running = running_reassignments(cluster, broker, cluster.short_timeout() / 2);
+  if (!running) return factors;
+  for (const Reassignment& each : *running)
     if (each.partition == 0 && factors.contains(each.topic))
       factors[each.topic] = each.replicas.size() - each.adding.size();
   return factors;

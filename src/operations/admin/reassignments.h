@@ -23,6 +23,9 @@ struct Reassignment {
 };
 // Those that run, by topic and partition.
 Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster);
+// Through one broker, which without an active controller would hold the request for a minute. `only`: null for all partitions.
+Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster, BrokerId broker, Duration limit,
+                                                        const TopicInfo* only = nullptr);
 Result<std::vector<Reassignment>> read_reassignments(
     const protocol::ListPartitionReassignmentsResponse& response);
 

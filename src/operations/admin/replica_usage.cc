@@ -17,9 +17,11 @@ void add_usage(ReplicaUsage& usage, int32_t broker, const protocol::DescribeLogD
     note(dir.error_code);
     if (dir.error_code == 0 && !dir.is_cordoned)
       usage.disks[broker].push_back({dir.total_bytes, dir.usable_bytes});
-    for (const auto& topic : dir.topics)
+    for (const auto& topic : dir.topics) {
+      auto& replicas = usage.replicas[std::string(topic.name)];
       for (const auto& p : topic.partitions)
-        if (!p.is_future_key) usage.replicas[{std::string(topic.name), p.partition_index, broker}] = p;
+        if (!p.is_future_key) replicas[{p.partition_index, broker}] = p;
+    }
   }
 }
 
@@ -27,8 +29,10 @@ void add_usage(ReplicaUsage& usage, int32_t broker, const protocol::DescribeLogD
 
 const ReplicaUsage::Replica* ReplicaUsage::find(const std::string& topic, int32_t partition,
                                                 int32_t broker) const {
-  const auto at = replicas.find({topic, partition, broker});
-  return at == replicas.end() ? nullptr : &at->second;
+  const auto of_topic = replicas.find(topic);
+  if (of_topic == replicas.end()) return nullptr;
+  const auto at = of_topic->second.find({partition, broker});
+  return at == of_topic->second.end() ? nullptr : &at->second;
 }
 
 std::optional<int64_t> ReplicaUsage::size_of(const std::string& topic, const PartitionInfo& partition) const {
@@ -70,6 +74,17 @@ ReplicaUsage read_replica_usage(Cluster& cluster, Duration limit,
                                 fmt::format("broker {}: {}", broker, replies[i].error().message)};
   }
   return usage;
+}
+
+ReplicaUsage read_replica_usage(Cluster& cluster, Duration limit, std::span<const TopicInfo> topics) {
+  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
+  if (topics.size() == 1) {
+    auto& wanted = request.topics.emplace().emplace_back();
+    wanted.topic = topics.front().name;
+    for (const PartitionInfo& partition : topics.front().partitions)
+      wanted.partitions.push_back(partition.index);
+  }
+  return read_replica_usage(cluster, limit, request);
 }
 
 }  // namespace moldau::client

@@ -1,5 +1,6 @@
 // What the brokers' replicas and directories use, from one round of DescribeLogDirs.
 #pragma once
+#include "absl/container/flat_hash_map.h"
 #include "client/topics.h"
 #include "operations/admin/log_dir_moves.h"
 #include "protocol/messages/describe_log_dirs.h"
@@ -19,7 +20,8 @@ struct ReplicaUsage {
   std::optional<int64_t> sum(const std::string& topic, std::span<const PartitionInfo> partitions,
                              int64_t Replica::*field) const;
 
-  std::map<ReplicaId, Replica> replicas;
+  absl::flat_hash_map<std::string, absl::flat_hash_map<std::pair<int32_t, int32_t>, Replica>>
+      replicas;                                // by topic, then partition and broker
   std::map<int32_t, std::vector<Disk>> disks;  // by broker: those that take new replicas
   std::map<int32_t, Error> failures;           // by broker
 };
@@ -27,5 +29,7 @@ struct ReplicaUsage {
 // Asks the brokers that `cluster` has learnt.
 ReplicaUsage read_replica_usage(Cluster& cluster, Duration limit,
                                 const protocol::DescribeLogDirsRequest& request = {.topics = std::nullopt});
+// With one topic, it asks only for that.
+ReplicaUsage read_replica_usage(Cluster& cluster, Duration limit, std::span<const TopicInfo> topics);
 
 }  // namespace moldau::client

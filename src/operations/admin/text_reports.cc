@@ -42,4 +42,20 @@ Result<std::string> request_node_text(Cluster& cluster, ReportKind kind) {
   return text_of_report(cluster.ask(protocol::DescribeClusterRequest{.report = std::to_underlying(kind)}));
 }
 
+std::vector<BrokerReport> request_broker_reports(Cluster& cluster, std::span<const BrokerId> brokers,
+                                                 ReportKind kind, Duration limit, std::string_view group) {
+  using Request = protocol::DescribeClusterRequest;
+  Request request{.report = std::to_underlying(kind)};
+  request.report_group = group;
+  std::vector<Cluster::Ask<Request>> asks;
+  for (const BrokerId broker : brokers) asks.push_back({broker, request});
+  std::vector<BrokerReport> reports;
+  for (const auto& reply : cluster.ask_each<Request>(asks, Request::kVersions, limit))
+    reports.push_back(!reply ? BrokerReport()
+                             : BrokerReport{true, ErrorCode{(*reply)->error_code},
+                                            std::optional<std::string>((*reply)->error_message),
+                                            std::string(as_text((*reply)->report))});
+  return reports;
+}
+
 }  // namespace moldau::client

@@ -5,6 +5,17 @@
 
 namespace moldau::client {
 
+struct BrokerReport {
+  bool has_responded = false;
+  ErrorCode error = ErrorCode::kNone;
+  std::optional<std::string> error_message{};
+  std::string content{};
+};
+// Any kind of report as it comes, from these brokers at once and in their order. `group`: for the history of a lag.
+std::vector<BrokerReport> request_broker_reports(Cluster& cluster, std::span<const BrokerId> brokers,
+                                                 ReportKind kind, Duration limit,
+                                                 std::string_view group = {});
+
 // From the brokers that `cluster` has learnt.
 std::map<BrokerId, Result<std::string>> request_broker_texts(Cluster& cluster, ReportKind kind,
                                                              Duration limit);

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "config/throttle_lists.h"
 #include "config/value.h"
 #include "operations/admin/assignments.h"
 #include "operations/admin/configs.h"
-#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
@@ -17,10 +17,10 @@ namespace {
 
 using ThrottleRequest = protocol::IncrementalAlterConfigsRequest;
 
-constexpr std::string_view kLeaderReplicas = "leader.replication.throttled.replicas",
-                           kFollowerReplicas = "follower.replication.throttled.replicas",
-                           kLeaderRate = "leader.replication.throttled.rate",
-                           kFollowerRate = "follower.replication.throttled.rate";
+constexpr std::string_view kLeaderReplicas = config::kLeaderThrottledReplicas,
+                           kFollowerReplicas = config::kFollowerThrottledReplicas,
+                           kLeaderRate = config::kLeaderThrottledRate,
+                           kFollowerRate = config::kFollowerThrottledRate;
 constexpr std::string_view kLogDirRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 constexpr size_t kMaxTopicsPerRequest = 1000;
 
@@ -110,18 +110,6 @@ Status set_rates(Cluster& cluster, const std::set<int32_t>& brokers, std::string
   return {};
 }
 
-// With whether each is fenced. Before Kafka 4.0, those that are fenced cannot be listed.
-Result<std::map<int32_t, bool>> registered_brokers(Cluster& cluster) {
-  TRY_ASSIGN(const auto active, cluster.metadata({}));
-  std::map<int32_t, bool> all;
-  for (const auto& broker : active->brokers) all[broker.node_id] = false;
-  protocol::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  if (const auto reply = cluster.ask(request, {2, protocol::DescribeClusterRequest::kVersions.last}))
-    for (const auto& broker : (*reply)->brokers) all.try_emplace(broker.broker_id, true);
-  return all;
-}
-
 // Any Moldau broker deletes the rates of one that is down. INVALID_REQUEST: there are none, or it is another kind of broker.
 Status delete_rates(Cluster& cluster, const std::set<int32_t>& except,
                     const std::vector<std::string_view>& keys) {
@@ -152,6 +140,16 @@ bool lists_all(std::optional<std::string_view> list, std::string_view wanted) {
   const std::set<std::string_view> listed(entries.begin(), entries.end());
   return list == "*" || std::ranges::all_of(config::split_list(wanted),
                                             [&](std::string_view entry) { return listed.contains(entry); });
+}
+
+// `own`, and the entries of `list` for the partitions that `own` lacks.
+std::string with_other_partitions(const std::string& own, std::string_view list) {
+  std::set<int32_t> partitions;
+  config::filter_throttle_list(
+      own, [&](int32_t partition, int32_t /*broker*/) { return partitions.insert(partition).second; });
+  const auto others = config::filter_throttle_list(
+      list, [&](int32_t partition, int32_t /*broker*/) { return !partitions.contains(partition); });
+  return others ? own + "," + *others : own;
 }
 
 std::vector<ConfigResource> topics_of(const ThrottlePlan& plan) {
@@ -236,6 +234,28 @@ std::optional<int64_t> lowest_throttle_rate(const std::map<int32_t, ThrottleKeys
   return lowest;
 }
 
+std::vector<std::optional<bool>> find_throttled(Cluster& cluster, std::span<const Reassignment> running) {
+  const std::vector<ConfigResource> topics = topics_of(plan_throttles({}, running, {}));
+  const auto configs = describe_configs(cluster, topics, {.keys = std::vector{kFollowerReplicas}});
+  std::map<std::string_view, std::set<std::string_view>> lists;
+  for (size_t i = 0; configs && i < topics.size(); ++i) {
+    for (const ConfigEntry& entry : (*configs)[i].entries) {
+      const auto entries = config::split_list(entry.value ? std::string_view(*entry.value) : "");
+      lists[topics[i].name].insert(entries.begin(), entries.end());
+    }
+  }
+  std::vector<std::optional<bool>> throttled;
+  for (const Reassignment& r : running) {
+    const auto list = lists.find(r.topic);
+    const auto is_listed = [&](int32_t id) {
+      return list->second.contains("*") || list->second.contains(fmt::format("{}:{}", r.partition, id));
+    };
+    throttled.push_back(list == lists.end() ? std::nullopt
+                                            : std::optional(std::ranges::all_of(r.adding, is_listed)));
+  }
+  return throttled;
+}
+
 Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets, int64_t rate,
                      FormerThrottles* former) {
   TRY_ASSIGN(const Assignments view, read_assignments(cluster));
@@ -248,20 +268,23 @@ Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets
                   fmt::format("broker {} did not respond", unresponsive.begin()->value));
     former->brokers = std::move(rates);
   }
-  TRY(set_rates(cluster, plan.brokers, std::to_string(rate)));
   TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, topics_of(plan)));
   if (former) former->topics = lists;
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
   for (const auto& [name, replicas] : plan.topics) {
-    const ThrottleKeys& keys = lists[name];
     ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), name, {}};
-    if (throttle_value(keys, kLeaderReplicas) != "*")
-      change.configs.push_back(throttle_change(kLeaderReplicas, replicas.leaders));
-    if (throttle_value(keys, kFollowerReplicas) != "*")
-      change.configs.push_back(throttle_change(kFollowerReplicas, replicas.followers));
+    for (const auto& [key, own] :
+         {std::pair(kLeaderReplicas, &replicas.leaders), std::pair(kFollowerReplicas, &replicas.followers)}) {
+      std::string& list = lists[name][std::string(key)];
+      if (list == "*") continue;
+      list = with_other_partitions(*own, list);
+      change.configs.push_back(throttle_change(key, list));
+    }
     if (!change.configs.empty()) changes.push_back(std::move(change));
   }
-  return alter_topic_throttles(cluster, changes);
+  // The lists first: the controller deletes the rates that no list uses when another move ends.
+  TRY(alter_topic_throttles(cluster, changes));
+  return set_rates(cluster, plan.brokers, std::to_string(rate));
 }
 
 Status restore_throttles(Cluster& cluster, const FormerThrottles& former) {
@@ -303,6 +326,52 @@ Status keep_throttles(Cluster& cluster, std::span<const Reassignment> own, int64
       std::ranges::all_of(plan.topics, is_listed))
     return {};
   return set_throttles(cluster, {}, rate);
+}
+
+Status end_throttles(Cluster& cluster, MovedPartitions own, const std::map<int32_t, ThrottleKeys>& former) {
+  TRY_ASSIGN(const Assignments view, current_assignments(cluster));
+  for (const Reassignment& r : view.running) own.erase({r.topic, r.partition});
+  std::vector<ConfigResource> resources;
+  resources.reserve(view.topics.size());
+  for (const TopicInfo& topic : view.topics) resources.push_back({ConfigKind::kTopic, topic.name});
+  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, resources));
+  TRY_ASSIGN(const auto registered, registered_brokers(cluster));
+  std::set<int32_t> unused, involved;
+  for (const auto& entry : registered) unused.insert(entry.first);
+  for (const auto& [name, brokers] : own) involved.insert(brokers.begin(), brokers.end());
+  std::vector<ThrottleRequest::AlterConfigsResource> changes;
+  for (auto& topic : lists) {
+    ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), topic.first, {}};
+    for (auto& [key, list] : topic.second) {
+      const auto rest = config::filter_throttle_list(list, [&](int32_t partition, int32_t broker) {
+        const bool is_own = own.contains({topic.first, partition});
+        if (is_own) involved.insert(broker);
+        return !is_own;
+      });
+      config::erase_throttled_brokers(rest.value_or(""), unused);
+      if (rest == list) continue;
+      list = rest.value_or("");
+      change.configs.push_back(
+          throttle_change(key, rest ? std::optional<std::string_view>(list) : std::nullopt));
+    }
+    if (!change.configs.empty()) changes.push_back(std::move(change));
+  }
+  TRY(alter_topic_throttles(cluster, changes));
+  std::set<int32_t> kept;
+  for (const auto& entry : registered)
+    if (!unused.contains(entry.first) || !involved.contains(entry.first)) kept.insert(entry.first);
+  TRY(delete_rates(cluster, kept, {kLeaderRate, kFollowerRate}));
+  const std::set<int32_t> moving = plan_throttles({}, view.running, {}).brokers;
+  FormerThrottles changed;
+  for (const auto& [id, rates] : known_throttle_rates(cluster))
+    if (!unused.contains(id) && !moving.contains(id) && former.contains(id) && former.at(id) != rates)
+      changed.brokers[id] = former.at(id);
+  return restore_throttles(cluster, changed);
+}
+
+std::map<int32_t, ThrottleKeys> known_throttle_rates(Cluster& cluster) {
+  std::set<BrokerId> unresponsive;
+  return read_throttle_rates(cluster, nullptr, unresponsive).value_or(std::map<int32_t, ThrottleKeys>());
 }
 
 Result<bool> remove_throttles(Cluster& cluster) {

@@ -32,6 +32,9 @@ Result<std::map<int32_t, ThrottleKeys>> read_throttle_rates(Cluster& cluster, co
                                                             std::set<BrokerId>& unresponsive);
 std::optional<int64_t> lowest_throttle_rate(const std::map<int32_t, ThrottleKeys>& brokers);
 
+// For each move, whether its topic's list has its new replicas. Nullopt: the list cannot be read.
+std::vector<std::optional<bool>> find_throttled(Cluster& cluster, std::span<const Reassignment> running);
+
 // The keys that set_throttles() may have changed, as they were before.
 struct FormerThrottles {
   std::map<int32_t, ThrottleKeys> brokers;
@@ -53,10 +56,17 @@ Status remove_log_dir_throttle(Cluster& cluster);
 // it just before these moves started, or a broker was down.
 Status keep_throttles(Cluster& cluster, std::span<const Reassignment> own, int64_t rate);
 
+// By topic and partition: the brokers that a move is known to involve.
+using MovedPartitions = std::map<std::pair<std::string, int32_t>, std::vector<int32_t>>;
+// What Moldau's controller does when a move ends (controller/healing/user_throttles.h): for Apache Kafka, for moves that did not
+// start, and so that a command returns with its throttle gone. Partitions that still move keep theirs.
+// A rate that other lists use goes back to its value in `former`.
+Status end_throttles(Cluster& cluster, MovedPartitions own,
+                     const std::map<int32_t, ThrottleKeys>& former = {});
+std::map<int32_t, ThrottleKeys> known_throttle_rates(Cluster& cluster);  // of the brokers that tell them
+
 // Deletes the rates and the replica lists that no running reassignment uses, except the list "*", which no tool sets. That
 // includes the rates of brokers that are down, except in a cluster of Apache Kafka. false: reassignments are running.
 Result<bool> remove_throttles(Cluster& cluster);
-inline constexpr std::string_view kThrottleRemains =
-    "reassignments are still running, so their throttle stays; `moldau reassign wait` removes it after them";
 
 }  // namespace moldau::client

@@ -6,9 +6,11 @@
 #include "config/auto_heal.h"
 #include "config/cluster_keys.h"
 #include "config/value.h"
+#include "metadata/cordons.h"
 #include "operations/admin/assignments.h"
 #include "operations/admin/configs.h"
 #include "protocol/messages/alter_configs.h"
+#include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::client {
 namespace {
@@ -37,33 +39,49 @@ Status alter_broker_list(Cluster& cluster, std::string_view key, config::Operati
                       std::to_string(broker));
 }
 
-// AlterConfigs replaces all keys. INVALID_REQUEST: the id has none, or the broker is not Moldau and changes only its own.
-Status delete_all_keys(Cluster& cluster, int32_t broker) {
-  const std::string name = std::to_string(broker);
-  protocol::AlterConfigsRequest request;
-  request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, {}});
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  for (const auto& result : reply->responses)
+// INVALID_REQUEST: the id has no keys, or the broker is not Moldau and changes only its own.
+Status check_deletion(const auto& results) {
+  for (const auto& result : results)
     if (result.error_code != 0 && result.error_code != static_cast<int16_t>(ErrorCode::kInvalidRequest))
       return std::unexpected(answer_error("its configuration", result.error_code, result.error_message));
   return {};
 }
 
-}  // namespace
-
-std::set<int32_t> excluded_brokers(Cluster& cluster) {
-  return read_broker_list(cluster, kAutoHealExcludedBrokers);
+// AlterConfigs replaces all keys.
+Status delete_all_keys(Cluster& cluster, int32_t broker) {
+  const std::string name = std::to_string(broker);
+  protocol::AlterConfigsRequest request;
+  request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, {}});
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  return check_deletion(reply->responses);
 }
 
-void exclude_broker(Cluster& cluster, int32_t broker, const Warn& warn) {
-  const Status added =
-      alter_broker_list(cluster, kAutoHealExcludedBrokers, config::Operation::kAppend, broker);
-  if (added)
-    warn(fmt::format("broker {} is in {} until its decommissioning is complete", broker,
-                     kAutoHealExcludedBrokers));
-  else if (config::parse_boolean(read_cluster_default(cluster, kAutoHealEnable)).value_or(false))
-    warn(fmt::format("automatic healing may move replicas back; add broker {} to {}. {}", broker,
-                     kAutoHealExcludedBrokers, added.error().message));
+// Through any broker, because this one is down.
+Status delete_cordon(Cluster& cluster, int32_t broker) {
+  const std::string name = std::to_string(broker);
+  protocol::IncrementalAlterConfigsRequest request;
+  request.resources.push_back(
+      {static_cast<int8_t>(ConfigKind::kBroker),
+       name,
+       {{kCordonedLogDirs, static_cast<int8_t>(config::Operation::kDelete), std::nullopt}}});
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  return check_deletion(reply->responses);
+}
+
+}  // namespace
+
+void cordon_broker(Cluster& cluster, int32_t broker, const Warn& warn) {
+  const std::string name = std::to_string(broker);
+  const Status set = alter_config(cluster, {ConfigKind::kBroker, name}, "broker " + name, kCordonedLogDirs,
+                                  config::Operation::kSet, "*");
+  if (set)
+    warn(
+        fmt::format("broker {0} is cordoned, and gets no new replicas. To keep it after all, run `moldau "
+                    "config alter broker {0} --delete {1}`",
+                    broker, kCordonedLogDirs));
+  else
+    warn(fmt::format("broker {} may get new replicas, because it cannot be cordoned: {}", broker,
+                     set.error().message));
 }
 
 void forget_broker(Cluster& cluster, int32_t broker, const Warn& warn) {
@@ -76,9 +94,10 @@ void forget_broker(Cluster& cluster, int32_t broker, const Warn& warn) {
   }
 }
 
-void delete_dynamic_configuration(Cluster& cluster, int32_t broker, const Warn& warn) {
+void delete_dynamic_configuration(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn) {
   await_current_metadata(cluster);
-  if (const Status deleted = delete_all_keys(cluster, broker); !deleted)
+  if (const Status deleted = is_voter ? delete_cordon(cluster, broker) : delete_all_keys(cluster, broker);
+      !deleted)
     warn(fmt::format("a new broker {} would get the dynamic settings of this one: {}", broker,
                      deleted.error().message));
 }

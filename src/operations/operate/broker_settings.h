@@ -6,16 +6,13 @@
 
 namespace moldau::client {
 
-using Warn = std::function<void(const std::string&)>;
-
-// The brokers in auto.heal.excluded.brokers. Empty if the key cannot be read.
-std::set<int32_t> excluded_brokers(Cluster& cluster);
-// Adds the broker to that list, so that neither healing nor another drain fills it. The drain works without that.
-void exclude_broker(Cluster& cluster, int32_t broker, const Warn& warn);
+// Cordons all its log directories (KIP-1066), so that nothing fills it again. The drain works without that.
+void cordon_broker(Cluster& cluster, int32_t broker, const Warn& warn);
 // These two let a new broker use the id. Each failure is a warning.
 // For a fenced broker, before it is unregistered: afterwards, the controller refuses to change its keys.
-void delete_dynamic_configuration(Cluster& cluster, int32_t broker, const Warn& warn);
-// Ends its exclusion and its demotion.
+// A voter keeps all keys but the cordon, because its controller uses them.
+void delete_dynamic_configuration(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn);
+// Ends its exclusion from healing and its demotion.
 void forget_broker(Cluster& cluster, int32_t broker, const Warn& warn);
 
 }  // namespace moldau::client

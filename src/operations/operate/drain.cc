@@ -2,23 +2,21 @@
 
 #include <fmt/format.h>
 
+#include "operations/admin/disk_space.h"
 #include "operations/admin/throttles.h"
 #include "operations/operate/survey.h"
 #include "protocol/messages/unregister_broker.h"
 
 namespace moldau::client {
 
-Result<DrainStep> find_drain_step(Cluster& cluster, int32_t broker, bool have_replicas_returned) {
+Result<DrainStep> find_drain_step(Cluster& cluster, int32_t broker) {
   const auto is_slow = [](const auto& entry) {
     return entry.second.condition != health::BrokerCondition::kUp &&
            entry.second.condition != health::BrokerCondition::kFenced;
   };
   for (Retry retry(cluster);;) {
     TRY_ASSIGN(const health::ClusterState state, survey_cluster(cluster));
-    // Two drains that begin together see no sign of each other but the exclusion, and then each other's replicas arrive.
-    const std::set<int32_t> excluded = excluded_brokers(cluster);
-    Result<DrainStep> step =
-        next_drain_step(state, broker, have_replicas_returned ? excluded : drained_brokers(state, excluded));
+    Result<DrainStep> step = next_drain_step(state, broker, cordoned_brokers(cluster));
     if (step || std::ranges::none_of(state.brokers, is_slow) ||
         !retry.again(ErrorCode::kRequestTimedOut, "all brokers to respond"))
       return step;
@@ -35,7 +33,8 @@ Result<std::vector<Move>> start_drain_moves(Cluster& cluster, const std::vector<
     const ErrorCode error = results[i].error;
     if (error == ErrorCode::kNone)
       started.push_back(moves[i]);
-    else if (error != ErrorCode::kUnknownTopicOrPartition && error != ErrorCode::kInvalidReplicationFactor)
+    else if (error != ErrorCode::kUnknownTopicOrPartition && error != ErrorCode::kInvalidReplicationFactor &&
+             !results[i].message.contains("cordoned"))
       return fail(ErrorCode::kInvalidReplicaAssignment,
                   results[i].message + " (moves that have started go on)");
   }
@@ -43,7 +42,7 @@ Result<std::vector<Move>> start_drain_moves(Cluster& cluster, const std::vector<
 }
 
 Status unregister_drained(Cluster& cluster, int32_t broker, bool is_voter, const Warn& warn) {
-  if (!is_voter) delete_dynamic_configuration(cluster, broker, warn);  // a controller uses the same keys
+  delete_dynamic_configuration(cluster, broker, is_voter, warn);
   TRY_ASSIGN(const auto reply, cluster.ask(protocol::UnregisterBrokerRequest{.broker_id = broker}));
   const auto error = static_cast<ErrorCode>(reply->error_code);
   if (error != ErrorCode::kNone && error != ErrorCode::kBrokerIdNotRegistered)

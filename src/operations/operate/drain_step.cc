@@ -20,13 +20,13 @@ std::vector<TopicInfo> target_assignments(const health::ClusterState& state) {
 }  // namespace
 
 Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker,
-                                  const std::set<int32_t>& spare) {
+                                  const std::set<int32_t>& cordoned) {
   using enum DrainStep::Kind;
   std::vector<Broker> usable;
   for (const auto& [id, known] : state.brokers)
     if (state.is_up(id)) usable.push_back({BrokerId(id), {}, known.rack});
   DrainStep step{.is_voter = state.quorum.voter(broker) != nullptr};
-  auto moves = plan_moves(target_assignments(state), usable, {.from = {broker}, .spare = spare});
+  auto moves = plan_moves(target_assignments(state), usable, {.from = {broker}, .cordoned = cordoned});
   if (!moves)
     return fail(moves.error().code,
                 fmt::format("{}. Add a broker, or lower the replication factor of that topic with `moldau "
@@ -45,7 +45,7 @@ Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t bro
                       p.topic, p.index));
     }
   }
-  step.excludes_from_healing = state.is_up(broker) || step.running.empty();
+  step.is_up = state.is_up(broker);
   if (!step.moves.empty())
     step.kind = kStartMoves;
   else if (!step.running.empty())
@@ -53,19 +53,6 @@ Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t bro
   else if (const auto at = state.brokers.find(broker); at != state.brokers.end())
     step.kind = at->second.condition == health::BrokerCondition::kFenced ? kUnregister : kAwaitStop;
   return step;
-}
-
-std::set<int32_t> drained_brokers(const health::ClusterState& state, const std::set<int32_t>& excluded) {
-  std::set<int32_t> drained = excluded;
-  std::erase_if(drained, [&](int32_t id) {
-    const auto is_losing = [id](const health::SurveyedPartition& p) {
-      return std::ranges::count(p.removing, id) > 0;
-    };
-    const auto is_held = [id](const health::SurveyedPartition& p) { return p.has_replica_on(id); };
-    return std::ranges::none_of(state.partitions, is_losing) &&
-           std::ranges::any_of(state.partitions, is_held);
-  });
-  return drained;
 }
 
 }  // namespace moldau::client

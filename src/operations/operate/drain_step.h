@@ -23,17 +23,13 @@ struct DrainStep {
   std::vector<Reassignment> running;           // those that take a replica from the broker
   std::optional<int32_t> stopped_destination;  // one of those waits for this broker
   bool is_voter = false;
-  // False while replicas leave a broker that is down: the exclusion would cancel healing's moves, and nothing moves to it.
-  bool excludes_from_healing = true;
+  bool is_up = false;  // only then can it be cordoned, or get new replicas
 };
 
-// Replicas go only to brokers that are up, and to `spare` ones only if they must.
+// Replicas go only to brokers that are up and not cordoned.
 // INVALID_REPLICATION_FACTOR: there are too few of them.
 // LEADER_NOT_AVAILABLE: a partition has no leader, and an unclean election could replace its data with an empty log.
 Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker,
-                                  const std::set<int32_t>& spare = {});
-
-// Those of the `excluded` brokers that are empty or are losing replicas. Others may have been put to use again.
-std::set<int32_t> drained_brokers(const health::ClusterState& state, const std::set<int32_t>& excluded);
+                                  const std::set<int32_t>& cordoned = {});
 
 }  // namespace moldau::client

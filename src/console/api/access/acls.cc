@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "client/text_search.h"
 #include "console/api/access/denial.h"
 #include "console/api/access/handlers.h"
 #include "console/api/broker_reports.h"
@@ -10,6 +11,7 @@
 #include "console/api/warnings.h"
 #include "metadata/peers.h"
 #include "operations/access/acls.h"
+#include "operations/access/unmatched.h"
 
 namespace moldau::console {
 namespace {
@@ -106,12 +108,14 @@ Result<BrokerId> checking_broker(const Call& call) {
 Result<json::Object> list_acls(const Call& call) {
   TRY_ASSIGN(const Page page, page_parameters(call));
   const auto search = call.parameters.find("search");
-  const std::string part = search == call.parameters.end() ? "" : absl::AsciiStrToLower(search->second);
+  const client::TextSearch part(search == call.parameters.end() ? "" : search->second);
+  const auto principal = call.parameters.find("principal");
   TRY_ASSIGN(const client::AclSet all,
              with_worded_denial(client::find_acls(call.cluster, {AclFilter{}}), "list ACLs", "Describe"));
   std::vector<const StandardAcl*> matching;
   for (const StandardAcl& acl : all)
-    if (contains_ignoring_case(acl.principal, part) || contains_ignoring_case(acl.resource_name, part))
+    if ((principal == call.parameters.end() || acl.principal == principal->second) &&
+        (part.is_in(acl.principal) || part.is_in(acl.resource_name)))
       matching.push_back(&acl);
   std::ranges::stable_sort(matching, {}, &StandardAcl::principal);
   json::Array rows;
@@ -127,6 +131,10 @@ Result<json::Object> create_acls(const Call& call) {
     if (!authorizer::HostPattern(acl.host).is_valid())
       return invalid_request("host must be *, a CIDR block such as 10.0.0.0/24, or one full IP address.");
   }
+  std::set<std::string> doubts;
+  for (const StandardAcl& acl : acls)
+    std::ranges::move(client::acl_warnings(acl), std::inserter(doubts, doubts.end()));
+  TRY(require_consent(call, std::vector(doubts.begin(), doubts.end())));
   TRY_ASSIGN(const auto changes, client::create_acls(call.cluster, acls));
   return acl_outcome(changes);
 }

@@ -9,6 +9,7 @@
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
 #include "operations/access/quotas.h"
+#include "operations/access/unmatched.h"
 
 namespace moldau::console {
 namespace {
@@ -75,6 +76,18 @@ Result<json::Object> alter_quotas(const Call& call) {
   client::QuotaChange change;
   TRY_ASSIGN(change.entity, read_quota_entity(body.find("entity")));
   TRY_ASSIGN(change.operations, read_quota_operations(body.find("values")));
+  TRY_ASSIGN(const bool is_new, flag_parameter(call, "new"));
+  if (is_new) {
+    client::MatchWarnings doubts = client::quota_warnings(change.entity);
+    client::StoredQuotas stored =
+        client::read_quotas(call.cluster, change.entity).value_or(client::StoredQuotas());
+    for (const auto& operation : change.operations)
+      if (const auto former = stored[change.entity].find(operation.key);
+          former != stored[change.entity].end())
+        doubts.push_back(
+            fmt::format("This quota exists. Its {} of {} would be replaced", former->first, former->second));
+    TRY(require_consent(call, doubts));
+  }
   TRY(with_worded_denial(client::change_quotas(call.cluster, change, "Could not change the quotas"),
                          "change quotas", "AlterConfigs"));
   wait_until_quotas_shown(call.cluster, change);

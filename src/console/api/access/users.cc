@@ -6,6 +6,7 @@
 #include "console/api/access/handlers.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
+#include "operations/access/unmatched.h"
 #include "operations/access/users.h"
 
 namespace moldau::console {
@@ -48,6 +49,14 @@ Result<json::Object> set_user(const Call& call) {
   TRY_ASSIGN(const auto given,
              body.optional_integer("iterations", {sasl::kMinScramIterations, sasl::kMaxScramIterations}));
   const auto iterations = static_cast<int32_t>(given.value_or(sasl::kMinScramIterations));
+  TRY_ASSIGN(const bool is_new, flag_parameter(call, "new"));
+  if (is_new) {
+    client::MatchWarnings doubts = client::user_name_warnings(name);
+    if (const auto users = client::find_users(call.cluster, {}); users && users->contains(name))
+      doubts = {
+          fmt::format("User {} exists. This replaces the password, and closes the user's connections", name)};
+    TRY(require_consent(call, doubts));
+  }
   client::Credentials changed;
   for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
     const Status set = client::set_credential(call.cluster, name, mechanism, password, iterations);

@@ -74,10 +74,12 @@ Result<json::Object> advance_decommission(const Call& call) {
   if (step.kind == DrainStep::Kind::kUnregister) {
     TRY(client::unregister_drained(call.cluster, broker, step.is_voter, warn));
   } else {
-    if (step.excludes_from_healing) client::exclude_broker(call.cluster, broker, warn);
+    if (step.is_up) client::cordon_broker(call.cluster, broker, warn);
     if (const auto started = client::start_drain_moves(call.cluster, step.moves, throttle.value_or(0));
         !started) {
-      if (throttle) std::ignore = client::remove_throttles(call.cluster);
+      client::MovedPartitions own;
+      for (const client::Move& move : step.moves) own[{move.topic, move.partition}] = move.replicas;
+      if (throttle) std::ignore = client::end_throttles(call.cluster, std::move(own));
       return std::unexpected(started.error());
     }
   }

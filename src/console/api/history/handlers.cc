@@ -16,7 +16,10 @@ Result<json::Object> get_traffic_history(const Call& call) {
   TRY(for_each_broker_report(
       call, {ReportKind::kTrafficHistory, "past traffic"}, warnings,
       [&](json::Object report) { points.add_broker(json::Value(std::move(report))); }));
-  return json::Object{{"points", points.to_json()}, {"warnings", warnings.to_json()}};
+  size_t brokers = 0;
+  call.image.brokers().for_each(
+      [&](BrokerId id, const auto& /*broker*/) { brokers += runs_moldau(call.image, id) ? 1 : 0; });
+  return json::Object{{"points", points.to_json(brokers)}, {"warnings", warnings.to_json()}};
 }
 
 Result<json::Object> get_lag_history(const Call& call) {
@@ -24,10 +27,8 @@ Result<json::Object> get_lag_history(const Call& call) {
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, group));
   if (!runs_moldau(call.image, coordinator))
     return lacks_report(fmt::format("The group's coordinator, broker {},", coordinator.value), "past lag");
-  protocol::DescribeClusterRequest request = broker_report_request(ReportKind::kLagHistory);
-  request.report_group = group;
-  return read_broker_report(coordinator,
-                            call.cluster.ask_broker(coordinator, request, call.cluster.short_timeout()));
+  return request_broker_report(call, coordinator, ReportKind::kLagHistory, call.cluster.short_timeout(),
+                               group);
 }
 
 }  // namespace moldau::console

@@ -15,6 +15,7 @@ void TrafficPoints::Point::add(const json::Value& interval, double seconds) {
   const auto rate = [seconds](const json::Value& object, std::string_view name) {
     return static_cast<double>(reported_count(object, name)) / seconds;
   };
+  ++brokers;
   records_in += rate(interval, "records_in");
   bytes_in += rate(interval, "bytes_in");
   bytes_out += rate(interval, "bytes_out");
@@ -41,15 +42,16 @@ void TrafficPoints::add_broker(const json::Value& report) {
   }
 }
 
-json::Array TrafficPoints::to_json() const {
+json::Array TrafficPoints::to_json(size_t brokers) const {
   json::Array points;
   for (const auto& [age_ms, point] : by_age_ms_)
-    points.push_back(json::Object{{"age_ms", age_ms},
-                                  {"records_in", point.records_in},
-                                  {"bytes_in", point.bytes_in},
-                                  {"bytes_out", point.bytes_out},
-                                  {"p50_ms", point.quantile_ms(0.5)},
-                                  {"p99_ms", point.quantile_ms(0.99)}});
+    if (point.brokers >= brokers)
+      points.push_back(json::Object{{"age_ms", age_ms},
+                                    {"records_in", point.records_in},
+                                    {"bytes_in", point.bytes_in},
+                                    {"bytes_out", point.bytes_out},
+                                    {"p50_ms", point.quantile_ms(0.5)},
+                                    {"p99_ms", point.quantile_ms(0.99)}});
   return points;
 }
 

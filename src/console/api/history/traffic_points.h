@@ -12,10 +12,12 @@ class TrafficPoints {
   static constexpr int64_t kStepMs = 10'000, kMaxAgeMs = 3'600'000;
 
   void add_broker(const json::Value& report);
-  json::Array to_json() const;  // oldest first
+  // Leaves out the times for which fewer brokers have reported: a sum without one of them would be too low.
+  json::Array to_json(size_t brokers = 0) const;  // oldest first
 
  private:
   struct Point {  // per second
+    size_t brokers = 0;
     double records_in = 0, bytes_in = 0, bytes_out = 0;
     std::map<int64_t, double> produces;  // by the end of their bucket in microseconds
 

@@ -1,6 +1,5 @@
 #include "console/api/records/field_filter.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <fmt/format.h>
 
@@ -80,9 +79,9 @@ std::string_view child_field(std::string_view text, std::string_view name) {
 // Protobuf's JSON has 64-bit integers in strings, so those are ordered as numbers too.
 std::partial_ordering compare_field(std::string_view field, std::string_view wanted) {
   const auto wanted_number = ExactDecimal::parse(wanted);
-  if (!wanted_number) return field <=> wanted;
   const auto number = ExactDecimal::parse(field);
-  if (!number) return std::partial_ordering::unordered;
+  if (!wanted_number && !number) return field <=> wanted;
+  if (!wanted_number || !number) return std::partial_ordering::unordered;
   return number->compare(*wanted_number);
 }
 
@@ -108,7 +107,7 @@ bool text_satisfies(std::string_view text, const FieldCondition& condition) {
     case kLessOrEqual: return std::is_lteq(order());
     case kGreater: return std::is_gt(order());
     case kGreaterOrEqual: return std::is_gteq(order());
-    case kContains: return contains_ignoring_case(field, condition.value);
+    case kContains: return condition.search.is_in(field);
   }
   return false;
 }
@@ -127,7 +126,8 @@ Result<FieldCondition> read_field_condition(const json::Value& element) {
   if (known == std::end(kFieldOperators)) return invalid_request("op must be =, !=, <, <=, >, >= or ~.");
   condition.op = static_cast<FieldCondition::Operator>(known - std::begin(kFieldOperators));
   TRY_ASSIGN(condition.value, fields.text("value"));
-  if (condition.op == FieldCondition::Operator::kContains) absl::AsciiStrToLower(&condition.value);
+  if (condition.op == FieldCondition::Operator::kContains)
+    condition.search = client::TextSearch(condition.value);
   return condition;
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/text_search.h"
 #include "console/api/records/record_page.h"
 
 namespace moldau::console {
@@ -17,7 +18,8 @@ struct FieldCondition {
   registry::Part part = registry::Part::kValue;
   std::vector<std::string> path;  // names of members and indexes of arrays; empty: the whole text
   Operator op = Operator::kEqual;
-  std::string value;  // in lower case for kContains
+  std::string value;
+  client::TextSearch search{};  // of the value, for kContains
 };
 
 // The elements of a query's `where`.

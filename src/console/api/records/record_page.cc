@@ -98,12 +98,10 @@ bool omits_headers_or_names(const HeadersView& headers) {
 
 }  // namespace
 
-bool record_contains(const RecordView& record, std::string_view lower_text,
+bool record_contains(const RecordView& record, const client::TextSearch& search,
                      const RecordPresentation& presentation) {
-  if (lower_text.empty()) return true;
-  const auto is_in = [&](const std::optional<Bytes>& data) {
-    return data && data->size() >= lower_text.size() && contains_ignoring_case(as_text(*data), lower_text);
-  };
+  if (search.is_empty()) return true;
+  const auto is_in = [&](const std::optional<Bytes>& data) { return data && search.is_in(as_text(*data)); };
   const auto is_in_part = [&](registry::Part part, const std::optional<Bytes>& data) {
     const registry::Decoding decoding = presentation.decode(record, part);
     return decoding && *decoding ? is_in(as_bytes((*decoding)->json)) : is_in(data);

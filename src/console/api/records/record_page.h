@@ -13,6 +13,7 @@
 #include <unordered_map>
 
 #include "base/json/json.h"
+#include "client/text_search.h"
 #include "console/api/warnings.h"
 #include "formats/serde/serde.h"
 #include "record/record.h"
@@ -33,7 +34,7 @@ struct RecordPresentation {
 
 // Whether the key, the value or a header contains `lower_text`, ignoring the case of ASCII letters.
 // If a key or a value can be decoded, its decoded text counts instead of its bytes.
-bool record_contains(const RecordView& record, std::string_view lower_text,
+bool record_contains(const RecordView& record, const client::TextSearch& search,
                      const RecordPresentation& presentation = {});
 
 class RecordPage {

@@ -94,9 +94,9 @@ TEST(RecordPageTest, ShowsAndFiltersTheDecodedTextOrElseTheBytes) {
     return std::optional(registry::Decoded{R"({"city":"Brno"})", "avro", 7});
   };
   const RecordPresentation presentation{decode, 8};
-  EXPECT_TRUE(record_contains(page_record(0, 0, "raw"), "brno", presentation));
-  EXPECT_FALSE(record_contains(page_record(0, 0, "raw"), "raw", presentation));
-  EXPECT_TRUE(record_contains(page_record(0, 0, "bad"), "bad", presentation));
+  EXPECT_TRUE(record_contains(page_record(0, 0, "raw"), client::TextSearch("brno"), presentation));
+  EXPECT_FALSE(record_contains(page_record(0, 0, "raw"), client::TextSearch("raw"), presentation));
+  EXPECT_TRUE(record_contains(page_record(0, 0, "bad"), client::TextSearch("bad"), presentation));
   RecordPage page(Keep::kOldest, 2, presentation);
   page.offer(0, page_record(0, 0, "raw"));
   page.offer(0, page_record(1, 0, "bad"));
@@ -117,8 +117,8 @@ TEST(RecordPageTest, BoundsTheHeadersButFiltersByAll) {
   const std::string batch = builder.build();
   RecordPage page(Keep::kOldest, 1);
   RecordReader().for_each_stored(as_bytes(batch), [&](const RecordView& record) {
-    EXPECT_TRUE(record_contains(record, "last"));
-    EXPECT_FALSE(record_contains(record, "first"));
+    EXPECT_TRUE(record_contains(record, client::TextSearch("last")));
+    EXPECT_FALSE(record_contains(record, client::TextSearch("first")));
     page.offer(0, record);
     return Visit::kNext;
   });

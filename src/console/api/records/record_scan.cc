@@ -62,6 +62,7 @@ RecordScan::RecordScan(RecordSource& source, const RecordQuery& query, const Sea
     : source_(source),
       query_(query),
       limits_(limits),
+      filter_(query.filter),
       deadline_(source.now() + limits.time),
       page_(keep, query.limit, query.presentation),
       reader_(reader_limits(limits, kMaxSmallBatchBytes)) {}
@@ -101,7 +102,7 @@ void RecordScan::read(const NextBatch& batch, Range range,
     if (record.offset.value > range.last || !accepts(record)) return Visit::kStop;
     range.first = record.offset.value + 1;
     ++scanned_;
-    if (record_contains(record, query_.filter, query_.presentation) &&
+    if (record_contains(record, filter_, query_.presentation) &&
         record_satisfies(record, query_.where, query_.presentation))
       page_.offer(range.partition, record);
     return Visit::kNext;

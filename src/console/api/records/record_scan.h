@@ -59,6 +59,7 @@ class RecordScan {
   RecordSource& source_;
   const RecordQuery& query_;
   const SearchLimits& limits_;
+  const client::TextSearch filter_;
   const Instant deadline_;
   RecordPage page_;
   RecordReader reader_;

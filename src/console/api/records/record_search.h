@@ -39,7 +39,7 @@ struct RecordQuery {
   WallMs time = 0;
   std::map<int32_t, int64_t> positions;
   std::vector<int32_t> partitions;  // to search, ascending
-  std::string filter;               // in lower case
+  std::string filter;
   bool read_committed = false;
   size_t limit = 50;
   size_t rotation =

@@ -1,4 +1,3 @@
-#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,6 +13,8 @@
 #include "console/api/records/topic_schemas.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/topic_tier.h"
+#include "metadata/cluster_image.h"
+#include "metadata/topic_names.h"
 #include "protocol/base64.h"
 
 namespace moldau::console {
@@ -29,13 +30,22 @@ constexpr protocol::VersionRange kLeaderFetchVersions{4, 10};
 // Waits for each leader at most once.
 class LeaderRecordSource final : public RecordSource {
  public:
-  LeaderRecordSource(client::Cluster& cluster, const client::TopicInfo& topic, bool read_committed)
-      : cluster_(cluster), topic_(topic), read_committed_(read_committed) {}
+  struct Until {  // the partitions seem to end before these
+    std::optional<int64_t> offset, time;
+  };
+
+  LeaderRecordSource(client::Cluster& cluster, const client::TopicInfo& topic, bool read_committed,
+                     Until until)
+      : cluster_(cluster), topic_(topic), read_committed_(read_committed), until_(until) {}
+
+  void look_for_open_transactions() { looks_for_transactions_ = true; }
+  const std::string& open_transaction() const { return open_transaction_; }  // a sentence, or empty
 
   std::vector<client::FoundOffset> offsets(std::span<const int32_t> indexes, int64_t timestamp) override {
     std::vector<const client::PartitionInfo*> partitions;
     partitions.reserve(indexes.size());
     for (const int32_t index : indexes) partitions.push_back(topic_.partition(index));
+    if (timestamp == client::kLatest) return ends(partitions);
     if (timestamp != kMaxTimestampQuery)
       return leader_offsets(cluster_, {topic_.name, timestamp, read_committed_}, partitions, unresponsive_);
     // This lookup reads every log, and is only a hint. A leader that is too slow for it may still serve fetches.
@@ -78,6 +88,31 @@ class LeaderRecordSource final : public RecordSource {
  private:
   using FetchRequest = client::Cluster::Ask<protocol::FetchRequest>;
 
+  std::vector<client::FoundOffset> ends(std::span<const client::PartitionInfo* const> partitions) {
+    const auto look_up = [&](bool is_needed, int64_t timestamp, bool committed) {
+      return is_needed
+                 ? leader_offsets(cluster_, {topic_.name, timestamp, committed}, partitions, unresponsive_)
+                 : std::vector<client::FoundOffset>(partitions.size());
+    };
+    // First, so that a higher offset proves an open transaction, and not just a later append.
+    const auto written = look_up(looks_for_transactions_ && read_committed_, client::kLatest, false);
+    auto found = look_up(true, client::kLatest, read_committed_);
+    const auto at_time = look_up(until_.time.has_value(), until_.time.value_or(0), read_committed_);
+    for (size_t i = 0; i < found.size(); ++i) {
+      if (at_time[i].error != ErrorCode::kNone) found[i] = at_time[i];
+      if (!found[i].known()) continue;
+      const int64_t stable = found[i].offset;
+      found[i].offset = std::min(
+          {stable, until_.offset.value_or(stable), at_time[i].offset < 0 ? stable : at_time[i].offset});
+      if (found[i].offset == stable && written[i].offset > stable && open_transaction_.empty())
+        open_transaction_ = fmt::format(
+            "A transaction is open at offset {} of partition {}. The records from there on are not shown "
+            "until it ends.",
+            stable, partitions[i]->index);
+    }
+    return found;
+  }
+
   std::vector<FetchRequest> requests_for(std::span<const Part> parts, int32_t max_bytes,
                                          Duration max_wait) const {
     std::map<BrokerId, std::vector<protocol::FetchRequest::FetchPartition>> by_leader;
@@ -102,6 +137,9 @@ class LeaderRecordSource final : public RecordSource {
   client::Cluster& cluster_;
   const client::TopicInfo& topic_;
   bool read_committed_;
+  Until until_;
+  bool looks_for_transactions_ = false;
+  std::string open_transaction_;
   std::set<BrokerId> unresponsive_;
   std::vector<Result<client::Reply<protocol::FetchResponse>>> replies_;  // hold the records of the last fetch
 };
@@ -149,9 +187,10 @@ Result<RecordQuery> read_record_query(const Fields& fields) {
   TRY_ASSIGN(const auto where, fields.array("where"));
   TRY_ASSIGN(query.where, read_field_conditions(where));
   TRY_ASSIGN(query.read_committed, fields.flag("read_committed"));
+  query.read_committed = query.read_committed || !fields.find("read_committed");
   TRY_ASSIGN(const auto limit, fields.optional_integer("limit", {1, kMaxRecordsPerPage}));
   TRY_ASSIGN(const bool whole, fields.flag("whole"));
-  if (filter) query.filter = absl::AsciiStrToLower(*filter);
+  if (filter) query.filter = *filter;
   if (limit) query.limit = static_cast<size_t>(*limit);
   if (whole) query.presentation.max_bytes = kMaxPageBytes;
   return query;
@@ -231,7 +270,6 @@ Result<client::RecordToSend> record_from_json(const json::Value& body, TopicSche
 // A record without a key goes to a partition that has a leader, if there is one.
 int32_t partition_for_record(const client::TopicInfo& topic, const client::RecordToSend& record,
                              int32_t preferred) {
-  if (record.partition) return *record.partition;
   if (record.key || topic.partition(preferred)->has_leader()) return preferred;
   const auto led = std::ranges::find_if(topic.partitions, &client::PartitionInfo::has_leader);
   return led == topic.partitions.end() ? preferred : led->index;
@@ -253,7 +291,7 @@ Result<json::Object> read_records(const Call& call) {
   TRY_ASSIGN(const Fields fields,
              Fields::of(call.body, {"start", "offset", "time", "positions", "topic_id", "partition", "filter",
                                     "read_committed", "limit", "whole", "key_message", "value_message",
-                                    "key_format", "value_format", "where"}));
+                                    "key_format", "value_format", "where", "until_offset", "until_time"}));
   TRY_ASSIGN(RecordQuery query, read_record_query(fields));
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
   TRY_ASSIGN(const auto topic_id, fields.optional_text("topic_id"));
@@ -276,11 +314,17 @@ Result<json::Object> read_records(const Call& call) {
     return schemas.decode(record, part);
   };
 
-  LeaderRecordSource source(call.cluster, topic, query.read_committed);
+  LeaderRecordSource::Until until;
+  TRY_ASSIGN(until.offset, fields.optional_integer("until_offset", {0, std::numeric_limits<int64_t>::max()}));
+  TRY_ASSIGN(until.time, fields.optional_integer("until_time", {0, kMaxRecordQueryTime}));
+  LeaderRecordSource source(call.cluster, topic, query.read_committed, until);
+  if (!fields.find("positions") && call.image.topic(kTransactionStateTopic))
+    source.look_for_open_transactions();
   auto page = search_records(source, query);
   if (!page) return std::unexpected(topic_error("read", topic.name, page.error().code));
   (*page)["topic_id"] = topic.id.text();
   json::Array& warnings = (*page)["warnings"].as_array();
+  if (!source.open_transaction().empty()) warnings.emplace_back(source.open_transaction());
   if (is_other_topic && query.start == RecordQuery::Start::kPositions)
     warnings.emplace_back(
         "The topic was deleted and created again. Reading continues at its oldest records.");
@@ -290,9 +334,15 @@ Result<json::Object> read_records(const Call& call) {
 }
 
 Result<json::Object> get_record_formats(const Call& call) {
-  TRY_ASSIGN(std::string topic, topic_parameter(call));
-  TRY_ASSIGN(const auto messages, TopicSchemas(call, std::move(topic)).local_messages());
-  return json::Object{{"registry", call.serde->has_registry()}, {"messages", json::array_of(messages)}};
+  TRY_ASSIGN(const std::string topic, topic_parameter(call));
+  TRY_ASSIGN(const auto messages, TopicSchemas(call, topic).local_messages());
+  json::Array registered;
+  for (const std::string_view part : {"key", "value"})
+    if (call.serde->has_registry() && call.serde->resolve({.subject = fmt::format("{}-{}", topic, part)}))
+      registered.emplace_back(part);
+  return json::Object{{"registry", call.serde->has_registry()},
+                      {"messages", json::array_of(messages)},
+                      {"registered", std::move(registered)}};
 }
 
 Result<json::Object> produce_record(const Call& call) {
@@ -302,7 +352,9 @@ Result<json::Object> produce_record(const Call& call) {
   TRY_ASSIGN(const client::TopicInfo topic, topic_of_call(call));
   TRY(check_partition_exists(topic, record.partition.value_or(0)));
   client::Sender sender(call.cluster, topic, {});
-  const int32_t partition = partition_for_record(topic, record, sender.choose_partition(record));
+  const int32_t partition = record.partition
+                                ? *record.partition
+                                : partition_for_record(topic, record, sender.choose_partition(record));
   if (!topic.partition(partition)->has_leader())
     return fail(ErrorCode::kLeaderNotAvailable,
                 fmt::format("The record was not written, because partition {} has no leader.", partition));

@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "client/registry/built_in.h"
 #include "client/registry/registry_admin.h"
+#include "client/text_search.h"
 #include "console/api/input.h"
 #include "console/api/schemas/handlers.h"
 
@@ -19,14 +20,13 @@ Result<registry::RegistryAdmin> open_built_in(const Call& call) {
 Result<json::Object> list_subjects(const Call& call) {
   TRY_ASSIGN(const Page page, page_parameters(call));
   const auto search = call.parameters.find("search");
-  const std::string part = search == call.parameters.end() ? "" : lower_case(search->second);
+  const client::TextSearch part(search == call.parameters.end() ? "" : search->second);
   TRY_ASSIGN(registry::RegistryAdmin admin, open_built_in(call));
   const auto all = admin.call("GET", "/subjects");
   if (!all && all.error().code != ErrorCode::kUnsupportedVersion) return std::unexpected(all.error());
   std::vector<std::string_view> found;
   for (const json::Value& each : json::elements(all ? &*all : nullptr))
-    if (const auto name = json::as_string(&each); name && contains_ignoring_case(*name, part))
-      found.push_back(*name);
+    if (const auto name = json::as_string(&each); name && part.is_in(*name)) found.push_back(*name);
   json::Array subjects;
   for (const std::string_view name : page.of(found)) {
     const auto address = registry::SchemaAddress::of_subject(name, std::nullopt);

@@ -1,4 +1,4 @@
-#include "cli/mirror/mirror_status.h"
+#include "operations/mirror/mirror_status.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "protocol/messages/alter_mirror.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using MirrorReply = Reply<protocol::DescribeMirrorResponse>;
@@ -94,8 +94,7 @@ Result<MirrorStatus> mirror_status(Cluster& cluster, const MirrorScope& scope, b
   return status;
 }
 
-Result<std::string> probe_mirror_source(Session& session, const std::string& name) {
-  Cluster& cluster = session.cluster;
+Result<std::string> probe_mirror_source(Cluster& cluster, const std::string& name, const Warn& warn) {
   TRY(mirror::validate_mirror_name(name));
   TRY_ASSIGN(const auto replies,
              ask_about_mirrors(cluster, {.name = name, .probe = true}, cluster.timeout()));
@@ -110,7 +109,7 @@ Result<std::string> probe_mirror_source(Session& session, const std::string& nam
     id = (*reply)->probed_cluster_id;
     for (const auto& mirror : (*reply)->mirrors)
       for (const std::string_view warning : mirror.problems)
-        if (shown.insert(warning).second) session.warn(warning);
+        if (shown.insert(warning).second) warn(std::string(warning));
   }
   return id;
 }
@@ -122,11 +121,6 @@ Status alter_mirror(Cluster& cluster, const MirrorScope& scope, std::string_view
   TRY_ASSIGN(const auto reply, cluster.ask(request));
   if (reply->error_code == 0) return {};
   return std::unexpected(answer_error(scope.name, reply->error_code, reply->error_message));
-}
-
-Status confirm_mirror_change(Session& session, bool yes, const std::string& effect) {
-  if (yes || (session.interactive && session.confirm(effect + " Continue?"))) return {};
-  return fail(ErrorCode::kPolicyViolation, effect + " Nothing was changed; --yes confirms it.");
 }
 
 Result<MirrorStatus> await_mirror(Cluster& cluster, const MirrorScope& scope, Duration limit,
@@ -153,4 +147,4 @@ Result<MirrorStatus> await_mirror(Cluster& cluster, const MirrorScope& scope, Du
   }
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

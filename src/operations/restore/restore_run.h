@@ -2,13 +2,12 @@
 #pragma once
 #include <map>
 
-#include "cli/session.h"
 #include "client/topics.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_cluster.h"
 #include "tiered/restore/restore_plan.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct RestoreTarget {
   std::string topic;
@@ -19,12 +18,12 @@ struct RestoreTarget {
   tiered::RestorePlan plan;
 };
 
-// Prints how far a step is, at most once a second and at its end.
-tiered::RestoreProgress restore_progress(Session& session, std::string step);
-
 class RestoreRun {
  public:
-  RestoreRun(Session& session, const RestoreTarget& target) : session_(session), target_(target) {}
+  using ProgressOf = std::function<tiered::RestoreProgress(std::string step)>;
+
+  RestoreRun(Cluster& cluster, const RestoreTarget& target, Warn warn, ProgressOf progress, std::function<WallMs()> wall_ms)
+      : cluster_(cluster), target_(target), warn_(std::move(warn)), progress_of_(std::move(progress)), wall_ms_(std::move(wall_ms)) {}
 
   // Changes nothing. Call it before run().
   Status check();
@@ -46,11 +45,13 @@ class RestoreRun {
   Status start_replicas_on(BrokerId broker, std::span<const RestoredLog> logs);
   Status register_segments();
 
-  Session& session_;
-  Cluster& cluster_ = session_.cluster;
+  Cluster& cluster_;
   const RestoreTarget& target_;
+  const Warn warn_;
+  const ProgressOf progress_of_;
+  const std::function<WallMs()> wall_ms_;
   bool continues_ = false;
   std::map<Uuid, tiered::SegmentState> registered_;  // segments of the topic in __remote_log_metadata
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,4 +1,4 @@
-#include "cli/restore/restore_run.h"
+#include "operations/restore/restore_run.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "protocol/reports.h"
 #include "tiered/segment_records.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // The old cluster's clients may know epochs and producer ids that never reached the bucket.
@@ -38,14 +38,6 @@ protocol::DescribeClusterRequest::RestoredLog restored_log(const RestoreTarget& 
 
 }  // namespace
 
-tiered::RestoreProgress restore_progress(Session& session, std::string step) {
-  return [&session, step = std::move(step), printed = session.wall_ms()](size_t done, size_t total) mutable {
-    if (done < total && session.wall_ms() - printed < 1000) return;
-    printed = session.wall_ms();
-    session.warn(fmt::format("{}: {} of {}", step, done, total));
-  };
-}
-
 Status RestoreRun::check() {
   protocol::CreateTopicsRequest request = creation();
   request.validate_only = true;
@@ -63,7 +55,7 @@ Status RestoreRun::run() {
   Status status = start_replicas();
   if (status) status = register_segments();
   if (status) status = send(request);
-  if (!status) session_.warn(target_.topic + " stays unavailable until you run this command again");
+  if (!status) warn_(target_.topic + " stays unavailable until you run this command again");
   return status;
 }
 
@@ -154,9 +146,8 @@ Status RestoreRun::read_registered(const TopicInfo& catalog) {
       registered_[decoded->segment.id] = decoded->segment.state;
     return true;
   };
-  const auto warn = [this](const std::string& message) { session_.warn(message); };
   for (client::Reader reader(cluster_, {}, std::move(positions)); !reader.finished();)
-    TRY(reader.poll(take, warn));
+    TRY(reader.poll(take, warn_));
   for (const auto& [index, partition] : target_.plan.partitions)
     for (const tiered::RemoteSegment& segment : partition.segments)
       if (state_of(segment) == tiered::SegmentState::kDeleteStarted)
@@ -186,7 +177,7 @@ Status RestoreRun::start_replicas() {
       ++total;
     }
   }
-  const auto progress = restore_progress(session_, "starting replicas");
+  const auto progress = progress_of_("starting replicas");
   for (const auto& [broker, all] : logs) {
     for (std::span rest(all); !rest.empty();) {
       const size_t count = std::min(rest.size(), kRestoredLogsPerRequest);
@@ -225,7 +216,7 @@ Status RestoreRun::register_segments() {
   TRY(sender.begin());
   size_t total = 0, done = 0;
   for (const auto& [index, partition] : target_.plan.partitions) total += partition.segments.size();
-  const auto progress = restore_progress(session_, "registering segments");
+  const auto progress = progress_of_("registering segments");
   for (const auto& [index, partition] : target_.plan.partitions) {
     const tiered::NamedPartition name{target_.topic, {target_.id, index}};
     const PartitionId to =
@@ -233,7 +224,7 @@ Status RestoreRun::register_segments() {
     for (tiered::RemoteSegment segment : partition.segments) {
       // Both records share a batch: a start alone would look like an abandoned upload.
       if (state_of(segment) != tiered::SegmentState::kCopyFinished) {
-        segment.event_timestamp = session_.wall_ms();
+        segment.event_timestamp = wall_ms_();
         segment.state = tiered::SegmentState::kCopyStarted;
         sender.add({.value = tiered::encode_segment_record(name, segment)}, to.value,
                    segment.event_timestamp);
@@ -248,4 +239,4 @@ Status RestoreRun::register_segments() {
   return {};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,11 +4,11 @@
 #include <set>
 
 #include "admin/health/storage_report.h"
-#include "cli/session.h"
+#include "client/topics.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/reports.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using StorageQuery = protocol::DescribeClusterRequest::StorageRequest;
 using StorageReplies = std::map<int32_t, Result<health::StorageReport>>;  // by node; an error names the node
@@ -22,10 +22,10 @@ class StorageNodes {
 
   // Describes these brokers, and the controllers that they name.
   StorageReplies discover(const std::set<int32_t>& brokers, std::string_view topic = {});
-  // The same for all registered brokers, or only for `node`. Warns about nodes that lack the feature, and reports other errors
-  // as failures of the session. Error: no node has returned a report.
-  Result<health::StorageReports> select(Session& session, std::optional<int32_t> node,
-                                        const std::string& topic);
+  // The same for all registered brokers, or only for `node`. `skipped` gets the errors of the others.
+  // Error: no node has returned a report.
+  Result<health::StorageReports> select(std::optional<int32_t> node, const std::string& topic,
+                                        const std::function<void(const Error&)>& skipped);
   // To brokers, and to controllers that discover() has found.
   StorageReplies ask(const std::set<int32_t>& nodes, const StorageQuery& query);
 
@@ -35,4 +35,4 @@ class StorageNodes {
   std::map<int32_t, int32_t> forwarders_;  // by controller: the broker
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

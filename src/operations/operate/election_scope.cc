@@ -1,10 +1,10 @@
-#include "cli/operate/election_scope.h"
+#include "operations/operate/election_scope.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 Status check_scope(const ElectionScope& scope) {
   if (scope.all != scope.topics.empty()) return invalid_request("give either topics or --all");
@@ -42,4 +42,4 @@ Result<std::vector<protocol::ElectLeadersRequest>> election_requests(const std::
   return requests;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

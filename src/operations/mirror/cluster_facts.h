@@ -1,10 +1,10 @@
 // ClusterFacts: what a client sees of some topics, apart from their records. `promote` and `verify` compare those of both clusters, and
 // so do not rely on what the mirror believes.
 #pragma once
-#include "cli/mirror/mirror_status.h"
 #include "client/groups.h"
+#include "operations/mirror/mirror_status.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct OffsetRange {
   int64_t start = 0, stable = 0, end = 0;
@@ -41,8 +41,7 @@ struct MirrorDifference {
 std::vector<MirrorDifference> compare_facts(const MirrorStatus& status, bool whole,
                                             const ClusterFacts& source, const ClusterFacts& local);
 
-// Connects to the mirror's source. An empty `path` means the brokers' default place.
-Status with_mirror_source(Session& session, const MirrorStatus& status, const std::string& path,
-                          const std::function<Status(Cluster&)>& use);
+// Below min.insync.replicas, records with acks=1 are acknowledged but stay above the high watermark.
+Status check_no_hidden_records(Cluster& source, const ClusterFacts& facts);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,19 +1,20 @@
-#include "cli/mirror/cluster_facts.h"
+#include "operations/mirror/cluster_facts.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <ranges>
 
-#include "cli/mirror/group_facts.h"
 #include "client/topics.h"
 #include "config/resolution.h"
 #include "metadata/topic_names.h"
 #include "mirror/copied_configs.h"
 #include "mirror/source_view.h"
 #include "operations/admin/configs.h"
+#include "operations/mirror/group_facts.h"
+#include "protocol/messages/list_offsets.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 Status read_range_ends(Cluster& cluster, ClusterFacts& facts, int64_t OffsetRange::*which) {
@@ -150,22 +151,30 @@ std::vector<MirrorDifference> compare_facts(const MirrorStatus& status, bool who
   return differences;
 }
 
-Status with_mirror_source(Session& session, const MirrorStatus& status, const std::string& path,
-                          const std::function<Status(Cluster&)>& use) {
-  const config::Properties none;
-  const std::string usual = fmt::format(
-      "{}/{}.properties",
-      config::broker_value(*config::find_broker_key("moldau.mirror.sources.dir"), {none}).value_or(""),
-      status.name);
-  if (path.empty() && !session.read_file(usual))
-    return invalid_request(fmt::format(
-        "this command reads the source too: give --source FILE, because {} cannot be read here", usual));
-  return session.with_other_cluster(path.empty() ? usual : path, [&](Cluster& source) -> Status {
-    TRY_ASSIGN(const auto metadata, source.metadata({}));
-    TRY_ASSIGN(const auto view, mirror::SourceView::of(metadata.message));
-    TRY(view.check_cluster(status.settings.get(mirror::kSourceClusterId)));
-    return use(source);
-  });
+Status check_no_hidden_records(Cluster& source, const ClusterFacts& facts) {
+  constexpr int32_t kSeesLogEnd = -2;  // Kafka's debugging replica
+  TRY_ASSIGN(const auto topics, all_topics(source));
+  std::vector<Cluster::Ask<protocol::ListOffsetsRequest>> asks;
+  for (const auto& [name, range] : facts.ranges) {
+    const PartitionInfo* partition = find_partition(topics, name.topic, name.partition);
+    if (!partition || !partition->under_replicated()) continue;
+    asks.push_back({facts.leaders.at(name), {.replica_id = kSeesLogEnd}});
+    asks.back().request.topics.push_back({name.topic, {{name.partition, kNoLeaderEpoch.value, kLatest}}});
+  }
+  auto replies = source.ask_each<protocol::ListOffsetsRequest>(asks);
+  for (size_t i = 0; i < asks.size(); ++i) {
+    TRY_ASSIGN(const auto reply, std::move(replies[i]));
+    const auto& asked = asks[i].request.topics.front();
+    const TopicPartitionName name{std::string(asked.name), asked.partitions.front().partition_index};
+    const int64_t end = facts.ranges.at(name).end;
+    for (const auto& topic : reply->topics)
+      for (const auto& found : topic.partitions)
+        if (found.error_code != 0 || found.offset > end)
+          return fail(ErrorCode::kNotEnoughReplicas,
+                      fmt::format("{}-{} may have records from offset {} that wait for its replicas",
+                                  name.topic, name.partition, end));
+  }
+  return {};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,11 +1,12 @@
-#include "cli/storage/storage_nodes.h"
+#include "operations/storage/storage_nodes.h"
 
 #include <fmt/format.h>
 
 #include "client/topics.h"
 #include "metadata/topic_names.h"
+#include "operations/admin/overview.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 Result<health::StorageReport> read_storage_reply(
@@ -22,9 +23,9 @@ Status check_storage_topic(Cluster& cluster, const std::string& topic) {
   return {};
 }
 
-// The error of the requested node, or of the only one, is returned. Other errors go to the session.
+// The error of the requested node, or of the only one, is returned. Other errors go to `skipped`.
 Result<health::StorageReports> reports_among(StorageReplies replies, std::optional<int32_t> node,
-                                             Session& session) {
+                                             const std::function<void(const Error&)>& skipped) {
   health::StorageReports reports;
   for (auto& [id, report] : replies) {
     if (node && id != *node) continue;
@@ -32,10 +33,8 @@ Result<health::StorageReports> reports_among(StorageReplies replies, std::option
       reports[id] = *std::move(report);
     else if (node || replies.size() == 1)
       return std::unexpected(report.error());
-    else if (report.error().code == ErrorCode::kUnsupportedVersion)
-      session.warn(report.error().message);
     else
-      session.failed(report.error());
+      skipped(report.error());
   }
   if (reports.empty()) return fail(ErrorCode::kBrokerNotAvailable, "no node has returned a report");
   return reports;
@@ -84,15 +83,11 @@ StorageReplies StorageNodes::discover(const std::set<int32_t>& brokers, std::str
   return replies;
 }
 
-Result<health::StorageReports> StorageNodes::select(Session& session, std::optional<int32_t> node,
-                                                    const std::string& topic) {
+Result<health::StorageReports> StorageNodes::select(std::optional<int32_t> node, const std::string& topic,
+                                                    const std::function<void(const Error&)>& skipped) {
   if (!topic.empty() && topic != kClusterMetadataTopic) TRY(check_storage_topic(cluster_, topic));
   TRY(cluster_.learn_brokers());
-  protocol::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  TRY_ASSIGN(const auto listed, cluster_.ask(request));
-  if (listed->error_code != 0)
-    return std::unexpected(answer_error("the cluster", listed->error_code, listed->error_message));
+  TRY_ASSIGN(const auto listed, describe_cluster(cluster_, "the cluster"));
   std::set<int32_t> brokers;
   StorageReplies replies;
   for (const auto& broker : listed->brokers) {
@@ -110,7 +105,7 @@ Result<health::StorageReports> StorageNodes::select(Session& session, std::optio
         forwarders_.contains(*node)
             ? fmt::format("node {} is only a controller, so it has no topics", *node)
             : fmt::format("node {} is neither a registered broker nor a voter that looks for damage", *node));
-  return reports_among(std::move(replies), node, session);
+  return reports_among(std::move(replies), node, skipped);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 
 #include "client/topics.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct SegmentHolds {
   std::map<std::pair<std::string, int32_t>, std::string> by_partition;
@@ -13,4 +13,4 @@ struct SegmentHolds {
 
 SegmentHolds find_segment_holds(client::Cluster& cluster, const std::vector<client::TopicInfo>& topics);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,11 +2,11 @@
 #pragma once
 #include <set>
 
-#include "cli/session.h"
+#include "client/cluster.h"
 #include "mirror/description.h"
 #include "mirror/settings.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 inline bool has_stopped(const mirror::DescribedTopic& topic) {
   return topic.state == mirror::state_name(mirror::State::kStopped);
@@ -46,14 +46,12 @@ Result<std::map<std::string, MirrorStatus>> all_mirrors(Cluster& cluster);
 // `refresh` makes the brokers poll the source soon.
 Result<MirrorStatus> mirror_status(Cluster& cluster, const MirrorScope& scope, bool refresh = false);
 // The id of the cluster to which the file of that name leads on every broker. Shows the brokers' warnings about that file.
-Result<std::string> probe_mirror_source(Session& session, const std::string& name);
+Result<std::string> probe_mirror_source(Cluster& cluster, const std::string& name, const Warn& warn);
 Status alter_mirror(Cluster& cluster, const MirrorScope& scope, std::string_view action,
                     const config::Properties& settings = {});
-// Asks on a terminal, unless `yes` is set.
-Status confirm_mirror_change(Session& session, bool yes, const std::string& effect);
 
 // `awaited` returns what is still missing, or an empty text.
 Result<MirrorStatus> await_mirror(Cluster& cluster, const MirrorScope& scope, Duration limit,
                                   const std::function<Result<std::string>(const MirrorStatus&)>& awaited);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,4 +1,4 @@
-#include "cli/holds/segment_holds.h"
+#include "operations/storage/segment_holds.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/reports.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 SegmentHolds find_segment_holds(client::Cluster& cluster, const std::vector<client::TopicInfo>& topics) {
   std::set<BrokerId> leaders;
@@ -34,4 +34,4 @@ SegmentHolds find_segment_holds(client::Cluster& cluster, const std::vector<clie
   return holds;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,4 +1,4 @@
-#include "cli/mirror/group_facts.h"
+#include "operations/mirror/group_facts.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_fetch.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr int64_t kUnstableOffset = -1;
@@ -219,7 +219,7 @@ std::string find_share_backlog(Cluster& cluster, const ClusterFacts& facts) {
   return finished ? "" : finished.error().message;
 }
 
-Status finish_share_groups(Session& session, Cluster& source, const ClusterFacts& facts) {
+Status finish_share_groups(Cluster& local, Cluster& source, const ClusterFacts& facts) {
   using Request = protocol::DescribeShareGroupOffsetsRequest;
   const auto take = [&](const std::string& group, const auto& reply) -> Status {
     if (!reply) return std::unexpected(reply.error());
@@ -228,7 +228,7 @@ Status finish_share_groups(Session& session, Cluster& source, const ClusterFacts
     for (const auto& [name, start] : offsets.committed)
       if (facts.ranges.contains(name)) ends[name] = facts.ranges.at(name).end;
     if (ends.empty()) return {};
-    Status moved = client::alter_share_offsets(session.cluster, group, ends);
+    Status moved = client::alter_share_offsets(local, group, ends);
     if (moved || moved.error().code != ErrorCode::kNonEmptyGroup) return moved;
     return fail(
         ErrorCode::kNonEmptyGroup,
@@ -281,4 +281,4 @@ std::optional<MirrorDifference> compare_group_facts(const std::string& group, co
   return std::nullopt;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -3,11 +3,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/client_names.h"
 #include "client/topics.h"
 #include "protocol/messages/elect_leaders.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct ElectionScope {
   std::vector<std::string> topics;
@@ -25,4 +24,4 @@ inline constexpr size_t kMaxElectionsPerRequest = 1000;
 Result<std::vector<protocol::ElectLeadersRequest>> election_requests(const std::vector<TopicInfo>& topics,
                                                                      const ElectionScope& scope);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client
