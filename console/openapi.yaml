@@ -51,6 +51,8 @@ paths:
       operationId: alterClusterConfigs
       summary: Set or delete dynamic defaults of all brokers.
       x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/yes"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -129,6 +131,8 @@ paths:
       operationId: alterBrokerConfigs
       summary: Set or delete this broker's dynamic keys.
       x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/yes"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -162,6 +166,8 @@ paths:
       summary: Create a user or change its password, for both SCRAM mechanisms.
       x-restricted: true
       parameters:
+        - {$ref: "#/components/parameters/new"}
+        - {$ref: "#/components/parameters/yes"}
         - {$ref: "#/components/parameters/user"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Password"}}}}
       responses:
@@ -183,6 +189,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/from"}
         - {$ref: "#/components/parameters/limit"}
+        - {name: principal, in: query, description: Only the ACLs of exactly this principal., schema: {type: string}}
         - {name: search, in: query, description: A part of the principal or of the resource's name., schema: {type: string}}
       responses:
         "200": {description: The ACLs, content: {application/json: {schema: {$ref: "#/components/schemas/AclList"}}}}
@@ -191,6 +198,8 @@ paths:
       operationId: createAcls
       summary: Create ACLs. If only some fail, they are in `warnings`.
       x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/yes"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AclChanges"}}}}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -247,6 +256,9 @@ paths:
       operationId: alterQuotas
       summary: Set quotas of one entity. A null value deletes one.
       x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/new"}
+        - {$ref: "#/components/parameters/yes"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Quota"}}}}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -286,6 +298,7 @@ paths:
       summary: Delete a topic and its records.
       x-restricted: true
       parameters:
+        - {$ref: "#/components/parameters/yes"}
         - {name: topic_id, in: query, schema: {type: string}, description: A topic with another id is not deleted.}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -322,6 +335,8 @@ paths:
       operationId: alterTopicConfigs
       summary: Set or delete keys.
       x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/yes"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -499,8 +514,10 @@ paths:
         default: {$ref: "#/components/responses/Error"}
     post:
       operationId: startReassignments
-      summary: Start reassignments. `warnings` names the partitions that were refused; if all were, the call fails.
+      summary: Check all moves, then start them. `warnings` names the partitions that the controller still refused; if it refused all, the call fails.
       x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/yes"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NewReassignments"}}}}
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -523,6 +540,14 @@ paths:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Error"}
   /reassignments/throttle:
+    put:
+      operationId: changeThrottle
+      summary: Throttle all running reassignments to this many bytes per second.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [throttle], properties: {throttle: {type: integer, minimum: 1}}}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
     delete:
       operationId: removeThrottle
       summary: Remove the replication throttle. Refused while reassignments are running.
@@ -539,6 +564,8 @@ components:
     subject: {name: subject, in: query, required: true, description: A subject of the schema registry., schema: {type: string}}
     broker: {name: broker, in: path, required: true, schema: {type: integer, minimum: 0}}
     user: {name: name, in: query, required: true, description: The user's name., schema: {type: string}}
+    "yes": {name: "yes", in: query, description: "Agrees to what the call would otherwise refuse with 409 and OPERATION_NOT_ATTEMPTED, such as deleting records.", schema: {type: boolean, default: false}}
+    new: {name: new, in: query, description: "It is meant to be new. So it needs yes if it exists, or if its name probably matches no client.", schema: {type: boolean, default: false}}
     from: {name: from, in: query, description: How many to skip., schema: {type: integer, minimum: 0, default: 0}}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
   responses:
@@ -613,6 +640,7 @@ components:
               - type: object
                 required: [replicas, leaders, log_dirs]
                 properties:
+                  cordoned: {type: boolean, description: Only if it gets no new replicas.}
                   replicas: {type: integer}
                   leaders: {type: integer}
                   log_dirs:
@@ -1050,8 +1078,9 @@ components:
         message: {type: string, description: "A Protobuf message of the subject or, without a subject, of the node's .proto files."}
     RecordFormats:
       type: object
-      required: [registry, messages]
+      required: [registry, messages, registered]
       properties:
+        registered: {type: array, items: {enum: [key, value]}, description: The parts for which the registry has the topic's subject.}
         registry: {type: boolean}
         messages: {type: array, items: {type: string}, description: Of the node's .proto files.}
     TrimPoint:
@@ -1129,9 +1158,11 @@ components:
         positions: {type: array, items: {$ref: "#/components/schemas/Position"}}
         topic_id: {type: string, description: "From the call that returned `positions`. If the topic has another id now, reading starts at its oldest records, with a warning; `before` fails."}
         partition: {type: integer, description: "Default: all."}
-        filter: {type: string, description: "Only records with this text in the key, the value or a header. Decoded text counts instead of its bytes. The case of ASCII letters is ignored."}
+        filter: {type: string, description: "Only records with this text in the key, the value or a header. Decoded text counts instead of its bytes. The case of letters is ignored, and so are the escapes of JSON strings."}
+        until_offset: {type: integer, minimum: 0, description: Each partition ends before this offset.}
+        until_time: {type: integer, minimum: 0, description: Each partition ends before its first record of this time or later.}
         where: {type: array, maxItems: 8, items: {$ref: "#/components/schemas/FieldCondition"}, description: Only records for which all of these hold.}
-        read_committed: {type: boolean, description: "Default: false."}
+        read_committed: {type: boolean, description: "Default: true."}
         limit: {type: integer, minimum: 1, maximum: 500, description: "Default: 50."}
         whole: {type: boolean, description: "Return up to 4 MiB of each key and value, instead of 64 KiB."}
         key_message: {type: string, description: Decode the keys as this message of the node's .proto files.}
@@ -1266,6 +1297,7 @@ components:
               instance_id: {type: [string, "null"]}
               client_id: {type: string}
               host: {type: string}
+              user: {type: string, description: "Its principal, if the coordinator knows it."}
               assignment: {$ref: "#/components/schemas/Assignment"}
               tasks:
                 description: Only in a streams group. A task is named SUBTOPOLOGY_PARTITION.
@@ -1277,7 +1309,7 @@ components:
                   standby: {type: array, items: {type: string}}
                   warmup: {type: array, items: {type: string}}
         offsets:
-          description: The partitions that are assigned or have a committed offset. In a share group, `committed` is the start offset and `member` is null.
+          description: The partitions that the group is to read, or in which it has an offset. In a share group, `committed` is the start offset and `member` is null.
           type: array
           items:
             type: object
@@ -1290,7 +1322,9 @@ components:
               lag: {type: [integer, "null"]}
               oldest_unread_age_ms: {$ref: "#/components/schemas/UnreadAge"}
               member: {type: [integer, "null"], description: An index into `members`.}
-        lag: {type: [integer, "null"], description: The sum of the known lags. Null if none is known.}
+              position: {enum: [before_start, beyond_end], description: Only if the offset is outside the log.}
+              missed: {type: integer, description: Offsets that were deleted before the group read them.}
+        lag: {type: [integer, "null"], description: The sum of the known lags. Null instead of 0 if one is unknown.}
         oldest_unread_age_ms: {$ref: "#/components/schemas/UnreadAge"}
         warnings: {$ref: "#/components/schemas/Warnings"}
     RebalanceList:
@@ -1318,6 +1352,7 @@ components:
       type: object
       required: [offsets]
       properties:
+        loss: {type: string, description: Says how many unread records a reset by time skips.}
         offsets:
           type: array
           items:
@@ -1577,8 +1612,9 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, replicas, adding, removing, isr, copied_bytes, total_bytes]
+            required: [topic, partition, replicas, adding, removing, isr, copied_bytes, total_bytes, throttled]
             properties:
+              throttled: {type: [boolean, "null"], description: Whether the brokers' throttle applies to this move.}
               topic: {type: string}
               partition: {type: integer}
               replicas: {$ref: "#/components/schemas/Ids"}

@@ -102,10 +102,9 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
     window.scrollTo(0, 0);
   }, [page]);
 
-  const logOut = async (): Promise<void> => {
-    const ended = call("DELETE", "/session");
-    setToken(null); // at once: the node may not respond
-    await ended.catch(() => undefined);
+  const logOut = (): void => {
+    call("DELETE", "/session").catch(() => undefined);
+    setToken(null);
     onLogOut();
   };
   return (
@@ -133,7 +132,7 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
             {session.user !== null && (
               <div class="user">
                 <Name text={session.user} />
-                <button onClick={() => void logOut()}>Log out</button>
+                <button onClick={logOut}>Log out</button>
               </div>
             )}
             {session.restriction !== null && (

@@ -25,6 +25,28 @@ export class ApiError extends Error {
   }
 }
 
+/** The node has changed nothing, because the call would do more than the user has named. */
+export class NeedsConsent extends ApiError {
+  constructor(
+    message: string,
+    readonly request: string,
+  ) {
+    super(409, message);
+  }
+}
+
+let agreed: string | undefined;
+
+/** While `work` runs, a call that is exactly the refused one has the user's consent. */
+export async function withConsent<T>(to: NeedsConsent | undefined, work: () => Promise<T>): Promise<T> {
+  agreed = to?.request;
+  try {
+    return await work();
+  } finally {
+    agreed = undefined;
+  }
+}
+
 export function asApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error;
   return new ApiError(400, error instanceof Error ? error.message : String(error));
@@ -72,9 +94,11 @@ export async function call<T>(method: Method, path: string, body?: unknown, sign
   if (token) headers.set("Authorization", `Bearer ${token}`);
   if (body !== undefined) headers.set("Content-Type", "application/json");
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const request = JSON.stringify([method, path, body]);
+  const consent = request !== agreed ? "" : path.includes("?") ? "&yes=true" : "?yes=true";
   let response: Response;
   try {
-    response = await fetch(`api/v1${path}`, {
+    response = await fetch(`api/v1${path}${consent}`, {
       method,
       headers,
       body: body === undefined ? null : JSON.stringify(body),
@@ -87,8 +111,9 @@ export async function call<T>(method: Method, path: string, body?: unknown, sign
   if (response.ok && result !== null) return result as T;
   if (result === null && NODE_IS_DOWN.includes(response.status)) throw noResponse(method, path);
   if (response.status === 401 && path !== "/session") window.dispatchEvent(new Event(SESSION_ENDED));
-  const message = (result as Partial<Api["Error"]> | null)?.error;
-  throw new ApiError(response.ok ? 0 : response.status, message ?? `Unexpected response (HTTP ${response.status}).`);
+  const { error, code } = (result ?? {}) as Partial<Api["Error"]>;
+  if (code === "OPERATION_NOT_ATTEMPTED") throw new NeedsConsent(error ?? "", request);
+  throw new ApiError(response.ok ? 0 : response.status, error ?? `Unexpected response (HTTP ${response.status}).`);
 }
 
 /** Waits for the response, but reports it when it is late: old data must not look current while a node is frozen. */

@@ -30,6 +30,13 @@ export function bytes(value: number | null): string {
   return `${(rounded / 10).toFixed(1)} ${prefixes.charAt(power - 1)}iB`;
 }
 
+/** Reads 1000, 1 MB or 1.5 KiB, as the commands do. NaN if the text has another form. */
+export function parseBytes(text: string): number {
+  const [, number = "NaN", prefix = "", binary] =
+    /^\s*([\d.e+]+)\s*(?:(?:([kmgt])(i)?)?b(?:\/s)?)?\s*$/i.exec(text) ?? [];
+  return Math.round(Number(number) * (binary ? 1024 : 1000) ** (prefix ? "kmgt".indexOf(prefix.toLowerCase()) + 1 : 0));
+}
+
 export function duration(ms: number | null): string {
   if (ms === null) return UNKNOWN;
   if (ms < 999.5) return `${threeDigits.format(ms)} ms`;
@@ -38,7 +45,7 @@ export function duration(ms: number | null): string {
   if (minutes < 60) return `${minutes} min`;
   const hours = Math.floor(minutes / 60);
   if (hours < 48) return minutes % 60 ? `${hours} h ${minutes % 60} min` : `${hours} h`;
-  return counted(Math.floor(hours / 24), "day");
+  return counted(Math.floor(hours / 24), "day") + (hours % 24 ? ` ${hours % 24} h` : "");
 }
 
 /** In the browser's time zone: 2026-03-01 14:05:09.123. A value that is no date is shown as a number. */

@@ -6,7 +6,14 @@ import { useAction } from "../api/use_action";
 import { submitted, TextField } from "../parts/fields";
 import { ErrorNotice, Notice } from "../parts/states";
 
-export function Login({ session, onDone }: { session: Api["Session"]; onDone: () => void }): VNode {
+interface LoginProps {
+  session: Api["Session"];
+  /** The node has ended the last session. */
+  hasEnded: boolean;
+  onDone: (user: string) => void;
+}
+
+export function Login({ session, hasEnded, onDone }: LoginProps): VNode {
   const [username, setUsername] = useState("");
   const [password, setPassword] = useState("");
   const form = useRef<HTMLFormElement>(null);
@@ -18,7 +25,7 @@ export function Login({ session, onDone }: { session: Api["Session"]; onDone: ()
 
   const logIn = async (): Promise<void> => {
     setToken((await call<Api["Token"]>("POST", "/session", { username, password })).token);
-    onDone();
+    onDone(username);
   };
   return (
     <main class="alone">
@@ -26,6 +33,11 @@ export function Login({ session, onDone }: { session: Api["Session"]; onDone: ()
         <h1 class="brand">
           <img src="console/icon.svg" alt="" /> Log in to Moldau
         </h1>
+        {hasEnded && (
+          <Notice tone="info">
+            Your session has ended: it expired, the node restarted, or your password was changed.
+          </Notice>
+        )}
         {session.restriction !== null ? (
           <Notice tone="warn">{session.restriction}</Notice>
         ) : (

@@ -1,9 +1,10 @@
 import { type ComponentChildren, Fragment, type VNode } from "preact";
 import { useContext, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { NeedsConsent, withConsent } from "../api/client";
 import { ConsoleContext } from "../api/context";
 import { useAction } from "../api/use_action";
 import { visible } from "../lib/format";
-import { submitted, TextField } from "./fields";
+import { Checkbox, submitted, TextField } from "./fields";
 import { type Guard, GuardedButton } from "./guarded";
 import { ErrorNotice, Notice } from "./states";
 
@@ -17,16 +18,23 @@ interface DialogProps {
   refusal?: string | null;
   /** The dialog closes when this succeeds, unless it returns false. */
   submit: () => Promise<unknown>;
+  /** Enter in a field does not submit. */
+  ignoresEnter?: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
+function ignoreEnter(event: KeyboardEvent): void {
+  if (event.key === "Enter" && event.target instanceof HTMLInputElement) event.preventDefault();
+}
+
 /** A modal form that changes the cluster. It is open while it is rendered. */
-export function Dialog({ title, verb, confirm, refusal, submit, onClose, children }: DialogProps): VNode {
+export function Dialog({ title, verb, confirm, refusal, submit, ignoresEnter, onClose, children }: DialogProps): VNode {
   const { restriction } = useContext(ConsoleContext);
   const reason = refusal ?? restriction;
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
+  const [agreedTo, setAgreedTo] = useState<NeedsConsent>();
   const action = useAction();
   const titleId = useId();
   useLayoutEffect(() => dialog.current?.showModal(), []);
@@ -38,11 +46,12 @@ export function Dialog({ title, verb, confirm, refusal, submit, onClose, childre
   }, [confirm]);
   const phrase = confirm === undefined ? undefined : visible(confirm).replace(/[\t\n]/g, " ") || "confirm";
 
+  const question = action.error instanceof NeedsConsent ? action.error : undefined;
   const allowed = reason === null && (phrase === undefined || typed === phrase);
   const run = (): void => {
     if (!allowed) return;
     action.run(async () => {
-      if ((await submit()) !== false) dialog.current?.close();
+      if ((await withConsent(agreedTo === question ? question : undefined, submit)) !== false) dialog.current?.close();
     });
   };
   // Closing during a change would hide its result.
@@ -51,7 +60,7 @@ export function Dialog({ title, verb, confirm, refusal, submit, onClose, childre
   };
   return (
     <dialog ref={dialog} aria-labelledby={titleId} onClose={onClose} onCancel={stayWhileBusy}>
-      <form onSubmit={submitted(run)}>
+      <form onSubmit={submitted(run)} onKeyDown={ignoresEnter ? ignoreEnter : undefined}>
         <h2 id={titleId}>{title}</h2>
         {reason !== null && <Notice tone="warn">{reason}</Notice>}
         {children}
@@ -61,6 +70,13 @@ export function Dialog({ title, verb, confirm, refusal, submit, onClose, childre
           </div>
         )}
         <ErrorNotice error={action.error} />
+        {question && (
+          <Checkbox
+            label="Do it anyway"
+            checked={agreedTo === question}
+            onChange={(agrees) => setAgreedTo(agrees ? question : undefined)}
+          />
+        )}
         <footer>
           <button type="button" disabled={action.busy} onClick={() => dialog.current?.close()}>
             Close

@@ -11,6 +11,8 @@ export interface Column<Row> {
   cell: (row: Row) => ComponentChildren;
   class?: string;
   sorting?: { order: "ascending" | "descending" | undefined; toggle: () => void };
+  /** Lets a PagedTable sort by this column, with the largest first and the unknown last. */
+  rank?: (row: Row) => number | null;
 }
 
 interface TableProps<Row> {
@@ -92,11 +94,22 @@ export function pageOf(address: Address): Omit<PagerProps, "total"> {
 /** Shows all rows, a page at a time. */
 export function PagedTable<Row>(props: TableProps<Row> & { page?: Omit<PagerProps, "total"> }): VNode {
   const [ownFrom, ownMove] = useState(0);
-  const { rows, page = { from: ownFrom, move: ownMove } } = props;
+  const [sorted, setSorted] = useState<string>();
+  const { page = { from: ownFrom, move: ownMove } } = props;
+  const rank = props.columns.find(({ title }) => title === sorted)?.rank;
+  const rows = rank ? [...props.rows].sort((a, b) => (rank(b) ?? -1) - (rank(a) ?? -1)) : props.rows;
+  const columns = props.columns.map((column): Column<Row> => {
+    const isSorted = column.title === sorted;
+    const toggle = (): void => {
+      setSorted(isSorted ? undefined : column.title);
+      page.move(0);
+    };
+    return column.rank ? { ...column, sorting: { order: isSorted ? "descending" : undefined, toggle } } : column;
+  });
   const from = page.from < rows.length ? page.from : lastPage(rows.length);
   return (
     <>
-      <Table {...props} rows={rows.slice(from, from + PAGE_SIZE)} />
+      <Table {...props} columns={columns} rows={rows.slice(from, from + PAGE_SIZE)} />
       <Pager from={from} total={rows.length} move={page.move} />
     </>
   );

@@ -99,7 +99,7 @@ def console_shows_groups_of_every_kind(context):
 
     listed = eventually(console.get, "/groups", until=lambda page: not page["warnings"])
     assert {g["id"]: (g["type"], g["members"], g["lag"]) for g in listed["groups"]} == dict.fromkeys(ODD_IDS, ("classic", 0, 6)) | {
-        "classic": ("classic", 1, 7), "connect": ("classic", 1, None), "modern": ("consumer", 1, 27)}
+        "classic": ("classic", 1, 27), "connect": ("classic", 1, None), "modern": ("consumer", 1, 27)}
     ids = [g["id"] for g in listed["groups"]]
     page = console.get("/groups", from_=2, limit=3)
     assert ids == sorted(ids) and (page["matching"], [g["id"] for g in page["groups"]]) == (7, ids[2:5])
@@ -107,9 +107,9 @@ def console_shows_groups_of_every_kind(context):
     assert [g["id"] for g in console.get("/groups", search="<IMG")["groups"]] == [ODD_IDS[1]]
     for name in ODD_IDS:
         group = console.get("/group", id=name)
-        assert (group["id"], group["state"], lags(group)) == (name, "Empty", [("orders", 0, 4, 10, 6, None), ("orders", 1, 500, 20, 0, None)])
+        assert (group["id"], group["state"], lags(group)) == (name, "Empty", [("orders", 0, 4, 10, 6, None), ("orders", 1, 500, 20, None, None)])
     classic = console.get("/group", id="classic")
-    assert lags(classic) == [("orders", 0, 3, 10, 7, None), ("orders", 1, None, 20, None, 0)]
+    assert lags(classic) == [("orders", 0, 3, 10, 7, None), ("orders", 1, None, 20, 20, 0)]
     assert [(m["client_id"], m["assignment"]) for m in classic["members"]] == [("shop", [{"topic": "orders", "partitions": [1]}])]
     connect = console.get("/group", id="connect")
     assert (connect["members"][0]["assignment"], connect["offsets"], connect["lag"]) == ([], [], None)
@@ -143,7 +143,8 @@ def console_previews_and_commits_offsets(context):
         response = console.post("/group/offsets/preview", {"to": to, **more}, id=group)
         return [(o["committed"], o["offset"], o["end_offset"]) for o in response["offsets"]]
     assert preview("earliest") == preview("shift", value=-INT64_MAX - 1) == preview("time", value=0) == [(4, 0, 10)]
-    assert preview("latest") == preview("shift", value=INT64_MAX) == preview("time", value=INT64_MAX) == [(4, 10, 10)]
+    assert preview("latest") == preview("shift", value=INT64_MAX) == [(4, 10, 10)]
+    assert refusal(preview, "time", value=INT64_MAX) == INVALID
     assert preview("offset", value=15, topic="orders") == [(4, 10, 10), (None, 15, 20)]
     assert preview("shift", value=-1, topic="orders") == [(4, 3, 10), (None, 19, 20)]
     for body in ({}, [], {"to": "never"}, {"to": "offset"}, {"to": "time", "value": -1}, {"to": "shift", "value": 2**63},
@@ -209,7 +210,9 @@ def console_shows_of_groups_and_throttles_what_a_user_may_see(context):
     assert refusal(alice.get, "/reassignments") == no_right
     create_acls([node.port], [acl("alice", "Describe", "Cluster", CLUSTER)])
     assert alice.get("/reassignments") == {"total": 0, "reassignments": [], "throttle": None, "warnings": []}
-    assert refusal(alice.post, "/reassignments", moves(("orders", 0, [1]))) == refusal(alice.delete, "/reassignments/throttle") == no_right
+    assert refusal(alice.delete, "/reassignments/throttle") == no_right
+    create_acls([node.port], [acl("alice", "Describe", "Topic", "orders")])
+    assert refusal(alice.post, "/reassignments", moves(("orders", 0, [1]))) == no_right
 
 
 def two_brokers(context):
@@ -248,8 +251,9 @@ def console_plans_throttles_and_cancels_reassignments(context):
     assert throttle_is(None)["total"] == 0
     wait_until(lambda: not throttled(first, "t"), 30, "the removal of the topic's throttle")
 
-    (warning,) = console.post("/reassignments", moves(("t", 0, [2]), ("t", 7, [2]), throttle=1000))["warnings"]
-    assert warning.startswith("t-7"), warning
+    assert refusal(console.post, "/reassignments", moves(("t", 0, [2]), ("t", 7, [2]))) == (404, "UNKNOWN_TOPIC_OR_PARTITION")
+    assert console.get("/reassignments")["total"] == 0
+    console.post("/reassignments", moves(("t", 0, [2]), throttle=1000))
     (running,) = throttle_is(1000)["reassignments"]
     assert (running["adding"], running["removing"], running["isr"]) == ([2], [1], [1]), running
     assert 0 <= running["copied_bytes"] < running["total_bytes"] and running["total_bytes"] > 6_000_000, running

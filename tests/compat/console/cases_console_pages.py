@@ -125,8 +125,7 @@ def console_follows_a_reassignment(context):
         submit(page, "Cancel reassignment", confirm="events")
         expect(running).to_contain_text("No reassignment is running")
         cluster.wait_for("events", lambda p: p["replica_nodes"] == [1], "the former replicas")
-        button(page, "Remove the throttle").click()
-        expect(running).not_to_contain_text("throttled")
+        expect(running).not_to_contain_text("throttle")
 
         start(page, "")
         cluster.wait_for("events", lambda p: p["replica_nodes"] == [2], "the target replicas")

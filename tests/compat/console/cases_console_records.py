@@ -117,7 +117,9 @@ def console_decodes_encodes_and_downloads_records(context):
         expect(rows).to_have_count(2)
         page.get_by_label("Decode keys as").select_option("shop.Item")
         expect(rows.last).to_contain_text('{"name":"lamp"}')
+        address = page.url
         switch_user(page, "bob")
+        page.goto(address)
         expect(page.get_by_role("alert")).to_contain_text("You may not read topic orders.")
 
 
@@ -130,7 +132,7 @@ def console_keeps_the_schemas_of_other_topics_from_a_user(context):
         assert refusal(alice.post, "/topics/orders/records", {"value": {"json": "{}", "subject": "salaries-value"}}) == DENIED
         assert refusal(bob.post, "/topics/orders/records", {"value": {"json": "{}"}}) == DENIED
         assert refusal(bob.get, "/topics/orders/records/formats") == DENIED
-        assert alice.get("/topics/orders/records/formats") == {"registry": True, "messages": ["shop.Item"]}
+        assert alice.get("/topics/orders/records/formats") == {"registry": True, "messages": ["shop.Item"], "registered": ["value"]}
         assert alice.post("/topics/orders/records", {"partition": 1, "value": {"json": "{}", "subject": f"orders-{MARKUP}"}})["offset"] == 0
         for field in ({"id": 4}, {"url": alice.url}):
             assert refusal(alice.post, "/topics/orders/records", {"value": {"json": "{}"} | field}) == (400, "INVALID_REQUEST")

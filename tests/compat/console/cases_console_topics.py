@@ -70,7 +70,7 @@ def console_creates_configures_and_deletes_topics(context):
     assert console.get("/topics/orders", problems=True)["matching"] == 0
     assert console.get("/slow-replicas") == {"topics": 0, "partitions": 0, "total": 0, "replicas": [], "warnings": []}
 
-    console.patch("/topics/orders/configs", {"configs": {"retention.ms": None, "cleanup.policy": "compact"}})
+    console.patch("/topics/orders/configs", {"configs": {"retention.ms": None, "cleanup.policy": "compact"}}, yes=True)
     configs = {entry["name"]: entry for entry in console.get("/topics/orders/configs")["configs"]}
     assert configs["retention.ms"]["source"] != "DYNAMIC_TOPIC_CONFIG"
     assert configs["cleanup.policy"]["documentation"]
@@ -160,12 +160,12 @@ def console_pages_through_records_and_follows_the_tail(context):
     assert tail() == []
     producer = RawProducer(node, "writer", "t")
     producer.send(b"aborted")
-    assert (tail(), tail(read_committed=True)) == (["aborted"], [])
+    assert (tail(read_committed=False), tail()) == (["aborted"], [])
     producer.end(commit=False)
     producer.send(b"committed")
     producer.end(commit=True)
-    assert wait_until(lambda: tail(read_committed=True), 30, "the commit") == ["committed"]
-    assert tail() == ["aborted", "committed"]
+    assert wait_until(tail, 30, "the commit") == ["committed"]
+    assert tail(read_committed=False) == ["aborted", "committed"]
 
     call(node.port, "DeleteRecords", 2, {"topics": [{"name": "t", "partitions": [{"partition_index": 2, "offset": 3}]}], "timeout_ms": 20000})
     moved = read(console, "t", "positions", partition=2, positions=[{"partition": 2, "offset": 1}])

@@ -25,9 +25,9 @@ def test_console_names_groups_that_fall_behind(context: Context) -> None:
         create_unreplicated(node, topic)
     append(node, LONG_TOPIC, batch([b"x"] * 1500, int(time.time() * 1000) - 7_200_000))
     moldau(node, "group", "reset-offsets", LONG_GROUP, "--topic", LONG_TOPIC, "--to-earliest", "--execute")
-    for group, offset in (("slow", 0), ("quick", 1_000_000)):
-        coordinator(node, group)
-        commit_all(node, group, [offset])
+    moldau(node, "group", "reset-offsets", "quick", "--topic", LONG_TOPIC, "--to-latest", "--execute")
+    commit_all(node, "slow", [0])
+    for group in "slow", "quick":
         become_member(node, group)
 
     with console_of(node) as page:
@@ -39,7 +39,7 @@ def test_console_names_groups_that_fall_behind(context: Context) -> None:
             return "Lag grows" in lagging.inner_text()
 
         wait_until(is_growing, 40, "a growing lag")
-        expect(lagging.locator("tbody a")).to_have_text(["slow", LONG_GROUP])
+        expect(lagging.locator("tbody a")).to_have_text([LONG_GROUP, "slow"])
         picture(page, "overview-lag")
         follow(page, "Show all")
         expect(page.get_by_role("row").filter(has=page.locator(".badge.good"))).to_contain_text("quick")

@@ -1,9 +1,10 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../../api/types";
-import { type Address, queryText } from "../../lib/address";
+import { type Address, href, queryText } from "../../lib/address";
 import { Dialog, useDialog } from "../../parts/dialog";
 import { Checkbox, Select, TextField } from "../../parts/fields";
+import { Name } from "../../parts/layout";
 import { Empty } from "../../parts/states";
 import { PAGE_SIZE, pageOf, Pager, Table } from "../../parts/table";
 import {
@@ -81,7 +82,8 @@ function AddAcls({ change, onClose }: EditorProps): VNode {
 export function Acls({ address }: { address: Address }): VNode {
   const page = pageOf(address);
   const search = address.query.get("search")?.trim();
-  const list = useList<Api["AclList"]>(`/acls${queryText({ search, from: page.from, limit: PAGE_SIZE })}`);
+  const principal = address.query.get("principal") ?? undefined;
+  const list = useList<Api["AclList"]>(`/acls${queryText({ search, principal, from: page.from, limit: PAGE_SIZE })}`);
   const creator = useDialog<null>();
   const remover = useDialog<Api["Acl"]>();
   const columns = [...ACL_COLUMNS, changeColumn("ALTER", { Delete: remover.open })];
@@ -99,7 +101,14 @@ export function Acls({ address }: { address: Address }): VNode {
           <>
             {acls.length ? <Table columns={columns} rows={acls} rowKey={aclKey} /> : <Empty title="No ACLs found" />}
             <Pager {...page} total={total} />
-            {search && <small>ACLs for * or for a prefix may apply too. “Check access” finds them.</small>}
+            {principal !== undefined && (
+              <p>
+                Only the ACLs of <Name text={principal} />. <a href={href(["access", "acls"])}>Show all</a>
+              </p>
+            )}
+            {(principal ?? search) && (
+              <small>ACLs for * or for a prefix may apply too. “Check access” finds them.</small>
+            )}
           </>
         )}
       </ListCard>

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../../api/types";
 import type { Address } from "../../lib/address";
-import { bytes, compact, UNKNOWN } from "../../lib/format";
+import { bytes, compact, parseBytes, UNKNOWN } from "../../lib/format";
 import { Dialog, useDialog } from "../../parts/dialog";
 import { Select, TextField } from "../../parts/fields";
 import { Name } from "../../parts/layout";
@@ -20,8 +20,8 @@ const SCOPES = { ...PARTS, "user client-id": "User and client id" };
 const byteRate = (value: number): string => `${bytes(value)}/s`;
 const rate = (value: number): string => `${compact(value)}/s`;
 const CLIENT_LIMITS = [
-  { key: "producer_byte_rate", title: "Produce", unit: "Bytes per second", format: byteRate },
-  { key: "consumer_byte_rate", title: "Consume", unit: "Bytes per second", format: byteRate },
+  { key: "producer_byte_rate", title: "Produce", unit: "Bytes per second, as in 1 MB", format: byteRate },
+  { key: "consumer_byte_rate", title: "Consume", unit: "Bytes per second, as in 1 MB", format: byteRate },
   {
     key: "request_percentage",
     title: "Request time",
@@ -58,9 +58,9 @@ function Entity({ quota }: { quota: Quota }): VNode {
   );
 }
 
-function parseLimit(title: string, text: string): number | null {
+function parseLimit({ key, title }: { key: string; title: string }, text: string): number | null {
   if (!text.trim()) return null;
-  const value = Number(text);
+  const value = key.endsWith("_byte_rate") ? parseBytes(text) : Number(text);
   if (!Number.isFinite(value) || value <= 0) throw new Error(`${title} must be a number greater than 0.`);
   return value;
 }
@@ -77,9 +77,9 @@ function EditQuota({ quota, change, onClose }: EditorProps & { quota: Quota | nu
   const submit = async (): Promise<void> => {
     const changed = limits.filter(({ key }) => text(key) !== stored(key));
     if (!changed.length) throw new Error("Change at least one limit.");
-    await change("PATCH", "/quotas", {
+    await change("PATCH", quota ? "/quotas" : "/quotas?new=true", {
       entity: quota?.entity ?? Object.fromEntries(parts.map((part) => [part, text(part) || null])),
-      values: Object.fromEntries(changed.map(({ key, title }) => [key, parseLimit(title, text(key))])),
+      values: Object.fromEntries(changed.map((limit) => [limit.key, parseLimit(limit, text(limit.key))])),
     });
   };
   return (

@@ -17,15 +17,14 @@ function userPath(name: string): string {
 }
 
 /** Creates a user if `user` is null. */
-function SetPassword({ user, all, change, onClose }: EditorProps & { user: User | null; all: User[] }): VNode {
+function SetPassword({ user, change, onClose }: EditorProps & { user: User | null }): VNode {
   const [name, setName] = useState(user?.name ?? "");
   const [password, setPassword] = useState("");
   const [repeated, setRepeated] = useState("");
   const submit = async (): Promise<void> => {
-    if (!user && all.some((other) => other.name === name)) throw new Error("This user exists already.");
     if (password !== repeated) throw new Error("The two passwords differ.");
     const iterations = user && Math.max(...user.credentials.map((credential) => credential.iterations));
-    await change("PUT", userPath(name), { password, iterations });
+    await change("PUT", userPath(name) + (user ? "" : "&new=true"), { password, iterations });
   };
   const secret = { kind: "password", autocomplete: "new-password", required: true } as const;
   return (
@@ -37,7 +36,7 @@ function SetPassword({ user, all, change, onClose }: EditorProps & { user: User 
     >
       {user ? (
         <p>
-          The console sessions of <Name text={name} /> end at once.
+          The connections and console sessions of <Name text={name} /> end at once.
         </p>
       ) : (
         <TextField label="Name" required value={name} onChange={setName} />
@@ -65,7 +64,7 @@ const COLUMNS: Column<User>[] = [
     class: "links tight",
     cell: ({ name }) => (
       <>
-        <a href={href(["access", "acls"], { search: `User:${name}` })}>ACLs</a>
+        <a href={href(["access", "acls"], { principal: `User:${name}` })}>ACLs</a>
         <a href={href(["access", "check"], { user: name })}>Check</a>
       </>
     ),
@@ -99,7 +98,7 @@ export function Users({ address }: { address: Address }): VNode {
         }}
       </ListCard>
       {editor.render((user, close) => (
-        <SetPassword user={user} all={list.polled.data?.users ?? []} change={list.change} onClose={close} />
+        <SetPassword user={user} change={list.change} onClose={close} />
       ))}
       {remover.render(({ name }, close) => (
         <Dialog
@@ -110,7 +109,8 @@ export function Users({ address }: { address: Address }): VNode {
           onClose={close}
         >
           <p>
-            The user can no longer log in, and its connections and console sessions end at once. Its ACLs, quotas and tokens stay.
+            The user can no longer log in, and its connections and console sessions end at once. Its ACLs, quotas and
+            tokens stay.
           </p>
         </Dialog>
       ))}

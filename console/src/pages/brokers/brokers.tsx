@@ -11,8 +11,15 @@ import { type Column, PagedTable } from "../../parts/table";
 
 type Broker = Api["Cluster"]["brokers"][number];
 
-export function BrokerState({ broker, confirmed }: { broker: Api["Broker"]; confirmed: boolean }): VNode {
+export function BrokerState({
+  broker,
+  confirmed,
+}: {
+  broker: Pick<Broker, "fenced" | "cordoned">;
+  confirmed: boolean;
+}): VNode {
   if (broker.fenced) return <Badge tone="bad">Fenced</Badge>;
+  if (broker.cordoned) return <Badge tone="info">Cordoned</Badge>;
   return confirmed ? <Badge tone="good">Active</Badge> : <Badge>Unknown</Badge>;
 }
 

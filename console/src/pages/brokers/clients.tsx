@@ -15,6 +15,11 @@ function identity(client: Client): string[] {
   return [client.client_id, client.user, client.host, client.listener, client.software, client.version];
 }
 
+/** Another broker's, which copies replicas. */
+function isFetcher({ client_id }: Client): boolean {
+  return /^broker-\d+-fetcher/.test(client_id);
+}
+
 function withDetail(text: string, detail: string): VNode {
   return (
     <>
@@ -29,12 +34,27 @@ const COLUMNS: Column<Client>[] = [
     title: "Client id",
     cell: (c) => withDetail(c.client_id, `${counted(c.connections, "connection")}, for ${duration(c.age_ms)}`),
   },
-  { title: "User", cell: (c) => <Name text={c.user} /> },
-  { title: "From", class: "tight", cell: (c) => withDetail(c.host, c.listener) },
-  { title: "Software", cell: (c) => (c.version ? withDetail(c.software, c.version) : UNKNOWN) },
-  { title: "Requests", class: "number rate", cell: (c) => `${compact(Math.round(10 * c.request_rate) / 10)}/s` },
-  { title: "In", class: "number rate", cell: (c) => `${bytes(Math.round(c.bytes_in_rate))}/s` },
-  { title: "Out", class: "number rate", cell: (c) => `${bytes(Math.round(c.bytes_out_rate))}/s` },
+  { title: "User", class: "minor", cell: (c) => <Name text={c.user} /> },
+  { title: "From", class: "tight minor", cell: (c) => withDetail(c.host, c.listener) },
+  { title: "Software", class: "minor", cell: (c) => (c.version ? withDetail(c.software, c.version) : UNKNOWN) },
+  {
+    title: "Requests",
+    class: "number rate",
+    cell: (c) => `${compact(Math.round(10 * c.request_rate) / 10)}/s`,
+    rank: (c) => c.request_rate,
+  },
+  {
+    title: "In",
+    class: "number rate",
+    cell: (c) => `${bytes(Math.round(c.bytes_in_rate))}/s`,
+    rank: (c) => c.bytes_in_rate,
+  },
+  {
+    title: "Out",
+    class: "number rate",
+    cell: (c) => `${bytes(Math.round(c.bytes_out_rate))}/s`,
+    rank: (c) => c.bytes_out_rate,
+  },
 ];
 
 export function Clients({ path, address }: { path: string; address: Address }): VNode {
@@ -43,7 +63,9 @@ export function Clients({ path, address }: { path: string; address: Address }): 
     <Card title="Clients" aside={list.data && <AddressSearch label="Search clients" address={address} />}>
       <Loaded from={list}>
         {({ clients, total }) => {
-          const rows = matching(clients, address, identity);
+          const rows = matching([...clients], address, identity).sort(
+            (a, b) => Number(isFetcher(a)) - Number(isFetcher(b)),
+          );
           return (
             <>
               {total > clients.length && (

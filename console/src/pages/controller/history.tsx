@@ -28,10 +28,19 @@ function StateBadge({ state, prefix = "" }: { state: string; prefix?: string }):
   return <Badge tone={tone}>{prefix + label}</Badge>;
 }
 
-function Changes({ before, after }: { before: Shape | undefined; after: Shape }): VNode {
+/** For a record that changes neither the leader, the ISR nor the replicas. */
+function otherChange(data: unknown): string {
+  const fields = JSON.stringify(data ?? {});
+  if (/"hand_?over":\s*1/i.test(fields)) return "The leader is to hand over, once the next one has all its records";
+  if (/"slack"/i.test(fields)) return "How many replicas may lag behind an acknowledgement";
+  return /"directories":\s*\[/i.test(fields) ? "The log directory of a replica" : "Only what its record shows";
+}
+
+function Changes({ before, after, data }: { before: Shape | undefined; after: Shape; data: unknown }): VNode {
   const changed = Object.entries(ASPECTS).filter(([, show]) => show(after) !== (before ? show(before) : "none"));
   return (
     <div class="changes">
+      {!changed.length && data !== undefined && <span class="muted">{otherChange(data)}</span>}
       {changed.map(([name, show]) => (
         <span key={name}>
           <span class="muted">{name}</span> {before && `${show(before)} → `}
@@ -91,7 +100,7 @@ function Step({ transition }: { transition: Api["Transition"] }): VNode {
         {!transition.committed && <Badge tone="warn">Not committed</Badge>}
         <time class="muted">{time(transition.at_ms)}</time>
       </header>
-      {after && <Changes before={before} after={after} />}
+      {after && <Changes before={before} after={after} data={data} />}
       <ReplicaChanges transition={transition} />
       {record !== undefined && (
         <details>
@@ -148,6 +157,11 @@ function PartitionHistory({ topic, partition }: { topic: string; partition: numb
               <Empty title="No recent transitions">
                 The controller keeps them in memory, so a failover clears them.
               </Empty>
+            )}
+            {transitions.length > 0 && transitions[0]?.before !== undefined && (
+              <p class="muted">
+                The history begins here. The controller keeps only its newest entries, and a failover clears them.
+              </p>
             )}
           </Card>
         </>

@@ -73,8 +73,8 @@ function Start({
       <TextField
         label="Throttle in KiB/s"
         kind="integer"
-        placeholder="Unchanged"
-        hint="For each broker and direction. It stays until you remove it."
+        placeholder="None"
+        hint="For each broker and direction. It ends with the moves."
         value={throttle}
         onChange={setThrottle}
       />
@@ -111,14 +111,14 @@ export function Planner({ topics, onStarted }: { topics: string; onStarted: OnSt
     if (!unused.delete(id)) unused.add(id);
     setForm({ ...form, unused });
   };
-  const makePlan = async (active: number[]): Promise<void> => {
+  const makePlan = async (active: number[], cordoned: number[]): Promise<void> => {
     setLast(undefined);
     const brokers = active.filter((id) => !form.unused.has(id));
     if (!brokers.length) throw new Error("Choose at least one broker.");
     const names = form.topics.split(/[\s,]+/).filter(Boolean);
     const request = {
       topics: names.length ? names : undefined,
-      brokers,
+      brokers: [...brokers, ...cordoned], // these keep their replicas, and the node gives them no more
       replication_factor: parseInteger(form.factor),
       balance: form.balance,
     };
@@ -132,10 +132,11 @@ export function Planner({ topics, onStarted }: { topics: string; onStarted: OnSt
     <Card title="Plan a reassignment">
       <Loaded from={cluster}>
         {({ brokers }) => {
-          const active = brokers.filter(({ fenced }) => !fenced).map(({ id }) => id);
+          const active = brokers.filter((broker) => !broker.fenced && !broker.cordoned).map(({ id }) => id);
+          const cordoned = brokers.filter((broker) => broker.cordoned).map(({ id }) => id);
           const fenced = brokers.filter((broker) => broker.fenced).map(({ id }) => id);
           return (
-            <form class="planner" onSubmit={submitted(() => action.run(() => makePlan(active)))}>
+            <form class="planner" onSubmit={submitted(() => action.run(() => makePlan(active, cordoned)))}>
               <div class="columns">
                 <TextField
                   label="Topics"
@@ -162,6 +163,9 @@ export function Planner({ topics, onStarted }: { topics: string; onStarted: OnSt
                     onChange={() => toggleBroker(id)}
                   />
                 ))}
+                {cordoned.length > 0 && (
+                  <span class="muted">Cordoned brokers get no replicas: {brokerList(cordoned)}</span>
+                )}
                 {fenced.length > 0 && (
                   <span class="muted">Replicas move off the fenced brokers: {brokerList(fenced)}</span>
                 )}

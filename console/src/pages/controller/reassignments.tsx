@@ -6,9 +6,10 @@ import { FAST_PACE_MS } from "../../api/context";
 import type { Api } from "../../api/types";
 import { useAction } from "../../api/use_action";
 import { usePoll } from "../../api/use_poll";
-import type { Address } from "../../lib/address";
+import { type Address, parseInteger } from "../../lib/address";
 import { brokerList, bytes, counted, integer } from "../../lib/format";
-import { Dialog, useDialog } from "../../parts/dialog";
+import { Dialog, DialogButton, useDialog } from "../../parts/dialog";
+import { TextField } from "../../parts/fields";
 import { GuardedButton } from "../../parts/guarded";
 import { Card, PartitionLink, Progress } from "../../parts/layout";
 import { Empty, ErrorNotice, Loaded, Notice, Warnings } from "../../parts/states";
@@ -51,13 +52,55 @@ function Cancel(props: { chosen: Running[]; onDone: (warnings: string[]) => void
       submit={cancel}
       onClose={props.onClose}
     >
-      <p>Each partition returns to its former replicas. What was copied to the new ones is deleted.</p>
+      <p>
+        Each partition returns to its former replicas, perhaps in another order. What was copied to the new ones is
+        deleted.
+      </p>
     </Dialog>
   );
 }
 
+function ChangeThrottle(props: { onDone: () => void; onClose: () => void }): VNode {
+  const [rate, setRate] = useState("");
+  const change = async (): Promise<void> => {
+    await call("PUT", "/reassignments/throttle", { throttle: 1024 * (parseInteger(rate) ?? 0) });
+    props.onDone();
+  };
+  return (
+    <Dialog title="Throttle the running reassignments" verb="Save" submit={change} onClose={props.onClose}>
+      <TextField
+        label="Throttle in KiB/s"
+        kind="integer"
+        required
+        hint="For each broker and direction."
+        value={rate}
+        onChange={setRate}
+      />
+    </Dialog>
+  );
+}
+
+function throttleText({ throttle, reassignments }: Api["ReassignmentList"]): string {
+  const count = reassignments.filter(({ throttled }) => throttled).length;
+  if (reassignments.some(({ throttled }) => throttled === null)) return "";
+  if (throttle === null) return count ? "" : "These moves are not throttled.";
+  if (count === reassignments.length) return `Replication is throttled to ${bytes(throttle)}/s.`;
+  return count
+    ? `${integer(count)} of these moves: throttled to ${bytes(throttle)}/s.`
+    : "These moves are not throttled.";
+}
+
 function Throttle({ list, onDone }: { list: Api["ReassignmentList"]; onDone: () => void }): VNode | null {
   const action = useAction();
+  if (list.total > 0)
+    return (
+      <Notice tone="info">
+        {throttleText(list)}{" "}
+        <DialogButton needs="ALTER_CONFIGS" class="small" label="Change the throttle">
+          {(close) => <ChangeThrottle onDone={onDone} onClose={close} />}
+        </DialogButton>
+      </Notice>
+    );
   if (list.throttle === null) return null;
   const remove = async (): Promise<void> => {
     await call("DELETE", "/reassignments/throttle");
@@ -65,21 +108,12 @@ function Throttle({ list, onDone }: { list: Api["ReassignmentList"]; onDone: () 
   };
   return (
     <>
-      <Notice tone={list.total ? "info" : "warn"}>
-        Replication is throttled to {bytes(list.throttle)}/s.{" "}
-        {list.total === 0 && (
-          <>
-            That also slows down replicas that recover.{" "}
-            <GuardedButton
-              needs="ALTER_CONFIGS"
-              class="small"
-              aria-busy={action.busy}
-              onClick={() => action.run(remove)}
-            >
-              Remove the throttle
-            </GuardedButton>
-          </>
-        )}
+      <Notice tone="warn">
+        Brokers have a replication throttle of {bytes(list.throttle)}/s. It slows down the listed replicas when they
+        recover.{" "}
+        <GuardedButton needs="ALTER_CONFIGS" class="small" aria-busy={action.busy} onClick={() => action.run(remove)}>
+          Remove the throttle
+        </GuardedButton>
       </Notice>
       <ErrorNotice error={action.error} />
     </>

@@ -7,7 +7,7 @@ import { integer, time, UNKNOWN } from "../../lib/format";
 import { DialogButton, useDialog } from "../../parts/dialog";
 import { GuardedButton } from "../../parts/guarded";
 import { Card, Facts, Name, PageHeader, TopicLink } from "../../parts/layout";
-import { Empty, Loaded } from "../../parts/states";
+import { Badge, Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, partitionKey, Table } from "../../parts/table";
 import { DeleteGroup } from "./delete";
 import { LagPlot } from "./lag_plot";
@@ -35,6 +35,8 @@ const TASKS: Column<Member> = {
     }),
 };
 
+const USER: Column<Member> = { title: "User", class: "minor", cell: ({ user }) => <Name text={user ?? UNKNOWN} /> };
+
 function Members({ members }: { members: Member[] }): VNode {
   if (!members.length) return <Empty title="No members" />;
   return (
@@ -43,6 +45,7 @@ function Members({ members }: { members: Member[] }): VNode {
       rowKey={({ id }) => id}
       columns={[
         { title: "Client", cell: ({ client_id }) => <Name text={client_id} /> },
+        ...(members.some(({ user }) => user) ? [USER] : []),
         { title: "Host", cell: ({ host }) => <Name text={host.replace(/^\//, "")} /> },
         {
           title: "Member id",
@@ -60,6 +63,16 @@ function countMembers({ members }: Api["Group"], topic: string, partition: numbe
   return members.filter(({ assignment }) =>
     assignment.some((each) => each.topic === topic && each.partitions.includes(partition)),
   ).length;
+}
+
+function PartitionLag({ lag, committed, position, missed }: Api["Group"]["offsets"][number]): VNode {
+  if (position === "beyond_end") return <Badge tone="bad">Beyond the end</Badge>;
+  return (
+    <>
+      {missed !== undefined && <Badge tone="bad">{integer(missed)} missed</Badge>}
+      {committed === null && Boolean(lag) && <Badge tone="warn">No offset</Badge>} {integer(lag)}
+    </>
+  );
 }
 
 function Offsets({
@@ -99,8 +112,8 @@ function Offsets({
             ),
         },
         { title: "End offset", class: "number minor", cell: ({ end_offset }) => integer(end_offset) },
-        { title: "Lag", class: "number", cell: ({ lag }) => integer(lag) },
-        { title: "Oldest unread", class: "number", cell: unreadAge },
+        { title: "Lag", class: "number", cell: (row) => <PartitionLag {...row} />, rank: ({ lag }) => lag },
+        { title: "Oldest unread", class: "number", cell: unreadAge, rank: (row) => row.oldest_unread_age_ms },
         {
           title: "",
           class: "number minor",

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { call } from "../../api/client";
 import type { Api } from "../../api/types";
 import { parseInteger, queryText } from "../../lib/address";
-import { integer } from "../../lib/format";
+import { capitalized, integer } from "../../lib/format";
 import { Dialog } from "../../parts/dialog";
 import { Select, TextField } from "../../parts/fields";
 import { Name } from "../../parts/layout";
@@ -18,9 +18,12 @@ const TARGETS = {
   earliest: "The earliest offset",
   latest: "The latest offset",
   time: "A time",
+  ago: "Some minutes ago",
   offset: "An offset",
   shift: "A shift from the committed offset",
 };
+
+const NUMBER_LABELS: Record<string, string> = { ago: "Minutes", offset: "Offset", shift: "Shift; negative to go back" };
 
 const columnsOf = (group: Api["Group"]): Column<Change>[] => [
   { title: "Partition", cell: (change) => <Name text={partitionKey(change)} /> },
@@ -53,26 +56,28 @@ export function ResetOffsets(props: {
     time: "",
   });
   // A preview belongs to the form that it was made from, which may have changed while it loaded.
-  const [previewed, setPreviewed] = useState<{ form: typeof form; changes: Change[] }>();
+  const [previewed, setPreviewed] = useState<{ form: typeof form; changes: Change[]; loss: string | undefined }>();
   const changes = previewed?.form === form ? previewed.changes : undefined;
   const set = (key: keyof typeof form) => (value: string) => setForm({ ...form, [key]: value });
-  const takesNumber = form.to === "offset" || form.to === "shift";
+  const numberLabel = NUMBER_LABELS[form.to];
 
-  const compute = async (): Promise<Change[]> => {
-    const value =
-      form.to === "time" ? new Date(form.time).getTime() : takesNumber ? parseInteger(form.number) : undefined;
-    const body = { to: form.to, value, topic: form.topic.trim() || undefined, partition: parseInteger(form.partition) };
-    const { offsets } = await call<Api["OffsetPreview"]>("POST", `/group/offsets/preview${queryText({ id })}`, body);
-    return offsets;
+  const compute = (): Promise<Api["OffsetPreview"]> => {
+    const number = numberLabel ? parseInteger(form.number) : undefined;
+    const target =
+      form.to === "ago"
+        ? { to: "time", value: Date.now() - 60_000 * (number ?? 0) }
+        : { to: form.to, value: form.to === "time" ? new Date(form.time).getTime() : number };
+    const body = { ...target, topic: form.topic.trim() || undefined, partition: parseInteger(form.partition) };
+    return call("POST", `/group/offsets/preview${queryText({ id })}`, body);
   };
   const preview = async (): Promise<false> => {
-    const computed = await compute();
-    if (!computed.length) throw new Error("The group has no committed offsets. Name a topic.");
-    setPreviewed({ form, changes: computed });
+    const { offsets, loss } = await compute();
+    if (!offsets.length) throw new Error("The group has no committed offsets. Name a topic.");
+    setPreviewed({ form, changes: offsets, loss });
     return false;
   };
   const commit = async (): Promise<void> => {
-    if (basisOf(await compute()) !== basisOf(changes ?? [])) {
+    if (basisOf((await compute()).offsets) !== basisOf(changes ?? [])) {
       setPreviewed(undefined);
       throw new Error(
         "The group has committed offsets since the preview, or a topic was created again, so nothing was changed. Preview again.",
@@ -98,7 +103,7 @@ export function ResetOffsets(props: {
       )}
       <div class="columns">
         {" "}
-        <TextField label="Topic" placeholder="All with offsets" value={form.topic} onChange={set("topic")} />
+        <TextField label="Topic" placeholder="All of the group" value={form.topic} onChange={set("topic")} />
         <TextField
           label="Partition"
           kind="integer"
@@ -111,16 +116,13 @@ export function ResetOffsets(props: {
       {form.to === "time" && (
         <TextField label="Local time" kind="datetime-local" required value={form.time} onChange={set("time")} />
       )}
-      {takesNumber && (
-        <TextField
-          label={form.to === "offset" ? "Offset" : "Shift; negative to go back"}
-          kind="integer"
-          required
-          value={form.number}
-          onChange={set("number")}
-        />
+      {numberLabel && (
+        <TextField label={numberLabel} kind="integer" required value={form.number} onChange={set("number")} />
       )}
-      {changes && takesNumber && <small>An offset outside a log is moved to its nearest end.</small>}
+      {changes && previewed?.loss && <Notice tone="warn">{capitalized(previewed.loss)}.</Notice>}
+      {changes && ["offset", "shift"].includes(form.to) && (
+        <small>An offset outside a log is moved to its nearest end.</small>
+      )}
       {changes && <PagedTable columns={columnsOf(props.group)} rows={changes} rowKey={partitionKey} />}
     </Dialog>
   );

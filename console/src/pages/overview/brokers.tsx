@@ -21,6 +21,7 @@ function BrokerTile(props: { broker: Broker; isController: boolean; hidesTopics:
           <strong>Broker {broker.id}</strong>
         </a>
         {broker.fenced ? <Badge tone="bad">Fenced</Badge> : running}
+        {broker.cordoned && <Badge tone="info">Cordoned</Badge>}
       </div>
       <div class="muted">
         <Name text={hostAndPort(broker)} />

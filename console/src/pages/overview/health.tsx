@@ -45,7 +45,7 @@ export function OutageBanner(): VNode | null {
   const { headline, problems } = verdictOf(health);
   const only = problems.length === 1 && health.controller !== null ? problems[0] : undefined;
   return (
-    <section class={`notice ${toneOf(health)}`} aria-label="Outage">
+    <section class={`notice ${toneOf(health)}`} aria-label="Outage" aria-live="assertive">
       <strong>{headline}</strong> {only && `${capitalized(visible(only))}. `}
       <a href={href([])}>See the overview</a>
     </section>

@@ -23,8 +23,9 @@ export function LaggingGroups(): VNode | null {
   const trendOf = useTrends(data?.groups);
   const lagging = data?.groups.filter((group) => fallsBehind(trendOf(group))) ?? [];
   if (error || !lagging.length) return null;
-  // A group with members comes before one that may have been abandoned.
-  const rows = lagging.sort((a, b) => Number(!a.members) - Number(!b.members)).slice(0, SHOWN);
+  // After the slowest, a group with members comes before one that may have been abandoned.
+  const others = lagging.slice(1).sort((a, b) => Number(!a.members) - Number(!b.members));
+  const rows = [...lagging.slice(0, 1), ...others].slice(0, SHOWN);
   const all = <a href={href(["groups"], { sort: "age" })}>{lagging.length > SHOWN ? "Show the others" : "Show all"}</a>;
   return (
     <Card title="Groups that fall behind" aside={all}>

@@ -9,7 +9,7 @@ const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`;
 const BARE = String.raw`[^\s".,=!<>~@[\]]+`;
 const NAME = `(?:${QUOTED}|${BARE})`;
 const FIELD = String.raw`(?:@key|@value|${NAME})(?:\.${NAME})*`;
-const CONDITION = String.raw`(${FIELD})\s*(==|!=|<=|>=|[=<>~])\s*(${QUOTED}|[^\s"'=<>~]\S*)(?:\s+and\s+|$)`;
+const CONDITION = String.raw`(${FIELD})\s*(==|!=|<=|>=|[=<>~])\s*(${QUOTED}|[^\s"'=<>~](?:(?!&&|\|\|)[^\s<>=])*)(?:\s+and\s+|$)`;
 const IS_BARE = new RegExp(`^${BARE}$`);
 const MAX_DEPTH = 16;
 const MAX_SCANNED_FIELDS = 10_000;
@@ -28,6 +28,10 @@ export function parseConditions(typed: string): Condition[] | null {
   const text = typed.trim();
   const matches = [...text.matchAll(new RegExp(CONDITION, "giy"))];
   if (matches.map(([whole]) => whole).join("") !== text) return null;
+  // Such as 1,000 or 10k, which would be compared as text.
+  const isOddNumber = (value: string): boolean =>
+    /^-?[\d.]/.test(value) && !/^\d{4}-\d\d|^\d\d:\d\d/.test(value) && Number.isNaN(Number(value));
+  if (matches.some(([, , op = "", value = ""]) => /[<>]/.test(op) && isOddNumber(value))) return null;
   return matches.map(([, field = "", op, value = ""]) => ({
     part: /^@key/i.test(field) ? "key" : "value",
     path: (field.replace(/^@\w+/, "").match(new RegExp(NAME, "g")) ?? []).map(unquoted),

@@ -21,8 +21,14 @@ export function ProduceRecord({ topic, formats, onDone, onClose }: ProduceProps)
   const [tombstone, setTombstone] = useState(false);
   const [headers, setHeaders] = useState("");
   const [partition, setPartition] = useState("");
-  const [keyEncoding, setKeyEncoding] = useState({ ...AS_TEXT, subject: `${topic}-key` });
-  const [valueEncoding, setValueEncoding] = useState({ ...AS_TEXT, subject: `${topic}-value` });
+  const usual = (part: "key" | "value"): typeof AS_TEXT => ({
+    ...AS_TEXT,
+    kind: formats.registered.includes(part) ? "registry" : "text",
+    subject: `${topic}-${part}`,
+  });
+  // The formats may arrive after the dialog has opened.
+  const [keyEncoding = usual("key"), setKeyEncoding] = useState<typeof AS_TEXT>();
+  const [valueEncoding = usual("value"), setValueEncoding] = useState<typeof AS_TEXT>();
   const produce = async (): Promise<void> => {
     const record = {
       partition: parseInteger(partition),
@@ -38,6 +44,7 @@ export function ProduceRecord({ topic, formats, onDone, onClose }: ProduceProps)
       verb="Produce"
       confirm={tombstone ? topic : undefined}
       submit={produce}
+      ignoresEnter
       onClose={onClose}
     >
       <div class="columns wide-first">

@@ -6,6 +6,8 @@ import { parseConditions } from "./fields";
 
 export const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
 
+export const ENDS = { end: "End", offset: "Offset", time: "Time" };
+
 export const NUMBERS = { int32: "32-bit integer", int64: "64-bit integer", double: "Double" };
 
 export type Query = Omit<Api["RecordQuery"], "start"> & { start: keyof typeof STARTS };
@@ -15,8 +17,10 @@ export function queryOf(parameters: URLSearchParams): Query {
   const start = given === "oldest" || given === "offset" || given === "time" ? given : "newest";
   const query: Query = { start };
   if (start === "offset" || start === "time") query[start] = parseInteger(parameters.get(start)) ?? 0;
-  const partition = parseInteger(parameters.get("partition"));
-  if (partition !== undefined) query.partition = partition;
+  for (const name of ["partition", "until_offset", "until_time"] as const) {
+    const number = parseInteger(parameters.get(name));
+    if (number !== undefined) query[name] = number;
+  }
   for (const name of ["filter", "key_message", "value_message", "key_format", "value_format"] as const) {
     const text = parameters.get(name);
     if (text) query[name] = text;
@@ -25,7 +29,7 @@ export function queryOf(parameters: URLSearchParams): Query {
   if (where?.length) query.where = where;
   const limit = parseInteger(parameters.get("limit"));
   if (limit !== undefined) query.limit = limit;
-  if (parameters.has("read_committed")) query.read_committed = true;
+  if (parameters.has("uncommitted")) query.read_committed = false;
   return query;
 }
 

@@ -12,21 +12,28 @@ import { Checkbox, Select, submitted, TextField } from "../../parts/fields";
 import { Notice } from "../../parts/states";
 import { parseColumns, parseConditions } from "./fields";
 import { ProduceRecord } from "./produce";
-import { NUMBERS, type Query, queryOf, STARTS } from "./query";
+import { ENDS, NUMBERS, type Query, queryOf, STARTS } from "./query";
 import { Results } from "./results";
 import { TrimRecords } from "./trim";
 
 const COUNTS = { 50: "50", 200: "200", 500: "500" };
 const WHERE_HELP =
-  'Write conditions as in: items.0.price >= 10 and name = "Ada L" and @key ~ order. The operators are =, !=, <, <=, >, >= and ~ (contains).';
+  'Write conditions as in: items.0.price >= 10 and name = "Ada L" and @key ~ order. The operators are =, !=, <, <=, >, >= and ~ (contains). Write numbers without commas or units, and put other text with spaces or signs in double quotes.';
 
-function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition" | "limit" | "filter", string> {
+function localTime(ms: number): string {
+  return time(ms).slice(0, 19).replace(" ", "T");
+}
+
+type Drafted = "start" | "offset" | "time" | "end" | "endOffset" | "endTime" | "partition" | "limit" | "filter";
+
+function draftOf(query: Query): Record<Drafted, string> {
   return {
     start: query.start,
     offset: String(query.offset ?? 0),
-    time: time(query.time ?? Date.now() - 3_600_000)
-      .slice(0, 19)
-      .replace(" ", "T"),
+    time: localTime(query.time ?? Date.now() - 3_600_000),
+    end: query.until_time !== undefined ? "time" : query.until_offset !== undefined ? "offset" : "end",
+    endOffset: String(query.until_offset ?? ""),
+    endTime: localTime(query.until_time ?? Date.now()),
     partition: String(query.partition ?? ""),
     limit: String(query.limit ?? ""),
     filter: query.filter ?? "",
@@ -42,8 +49,10 @@ interface QueryFormProps {
 
 function QueryForm({ query, where, onRead }: QueryFormProps): VNode {
   // The draft follows the address without a new form, which would lose the focus.
-  const version = JSON.stringify([query, where]);
-  const fresh = { ...draftOf(query), committed: query.read_committed ?? false, where, version };
+  const version = JSON.stringify([query, where], (key, value: unknown) =>
+    /_(format|message)$/.test(key) ? undefined : value,
+  );
+  const fresh = { ...draftOf(query), committed: query.read_committed ?? true, where, version };
   const [kept, setKept] = useState(fresh);
   const draft = kept.version === version ? kept : fresh;
   if (draft !== kept) setKept(draft);
@@ -56,11 +65,13 @@ function QueryForm({ query, where, onRead }: QueryFormProps): VNode {
       start: draft.start === "newest" ? undefined : draft.start,
       offset: draft.start === "offset" ? parseInteger(draft.offset) : undefined,
       time: draft.start === "time" ? new Date(draft.time).getTime() : undefined,
+      until_offset: draft.end === "offset" ? parseInteger(draft.endOffset) : undefined,
+      until_time: draft.end === "time" ? new Date(draft.endTime).getTime() : undefined,
       partition: parseInteger(draft.partition),
       limit: parseInteger(draft.limit),
       filter: draft.filter || undefined,
       where: draft.where.trim() || undefined,
-      read_committed: draft.committed || undefined,
+      uncommitted: !draft.committed || undefined,
     });
     onRead();
   };
@@ -72,6 +83,19 @@ function QueryForm({ query, where, onRead }: QueryFormProps): VNode {
       )}
       {draft.start === "time" && (
         <TextField label="Local time" kind="datetime-local" required value={draft.time} onChange={set("time")} />
+      )}
+      <Select label="Stop before" options={ENDS} value={draft.end} onChange={set("end")} />
+      {draft.end === "offset" && (
+        <TextField label="Stop at offset" kind="integer" required value={draft.endOffset} onChange={set("endOffset")} />
+      )}
+      {draft.end === "time" && (
+        <TextField
+          label="Stop at time"
+          kind="datetime-local"
+          required
+          value={draft.endTime}
+          onChange={set("endTime")}
+        />
       )}
       <TextField
         label="Partition"
@@ -125,7 +149,7 @@ export function Records({ topic, rights, address }: { topic: string; rights: Rig
   const listed = address.query.get("columns") ?? "";
   const columns = useMemo(() => parseColumns(listed), [listed]);
   const follow = address.query.has("follow");
-  const { data: formats = { registry: false, messages: [] } } = usePoll<Api["RecordFormats"]>(
+  const { data: formats = { registry: false, messages: [], registered: [] } } = usePoll<Api["RecordFormats"]>(
     topicPath(topic, "/records/formats"),
     null,
   );

@@ -1,20 +1,20 @@
 import type { VNode } from "preact";
-import { useCallback, useState } from "preact/hooks";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Api } from "../../api/types";
 import { useAction } from "../../api/use_action";
 import { counted, integer } from "../../lib/format";
 import { Empty, ErrorNotice, Failure, Loading, Notice, Warnings } from "../../parts/states";
 import { AddColumn } from "./columns";
-import { download } from "./download";
+import { allMatches, download } from "./download";
 import { MAX_KEPT, type RecordsState } from "./kept";
 import { isFiltered, type Query } from "./query";
 import { RecordTable } from "./record_table";
-import { useRecords } from "./use_records";
+import { type Direction, useRecords } from "./use_records";
 
 function NoRecords({ query, follow, state }: { query: Query; follow: boolean; state: RecordsState }): VNode {
   if (state.page?.warnings.length && !state.scanned) return <Empty title="No records could be read" />;
   if (follow) return <Empty title="Waiting for records" />;
-  if (query.read_committed && !isFiltered(query))
+  if (state.warnings.some((warning) => warning.startsWith("A transaction is open")) && !isFiltered(query))
     return (
       <Empty title="No committed records here">
         An open transaction hides all later records of its partition. Turn off “Committed only” to see them.
@@ -55,19 +55,29 @@ export function Results({ topic, query, follow, columns }: ResultsProps): VNode 
       ),
     [],
   );
+  const [saved, setSaved] = useState(0);
+  const [leaving] = useState(() => new AbortController());
+  useEffect(() => () => leaving.abort(), [leaving]);
+  const top = useRef<HTMLDivElement>(null);
   if (!page) return error ? <Failure error={error} retry={() => more("newer")} /> : <Loading />;
 
   const newestFirst = query.start === "newest" || follow;
-  const chosen = records.filter((record) => selection.has(record));
-  const save = (): void =>
-    saving.run(() => download({ topic, topicId: page.topic_id, query }, chosen.length ? chosen : records));
+  const chosen = [...selection].sort((a, b) => a.timestamp - b.timestamp || a.offset - b.offset);
+  const origin = { topic, topicId: page.topic_id, query };
+  const save = (some: Parameters<typeof download>[1]): void =>
+    saving.run(() => download(origin, some, setSaved).finally(() => setSaved(0)));
+  // A full page is replaced, so the view goes back to where the new records begin.
+  const readOn = (direction: Direction): void => {
+    more(direction);
+    if (records.length === MAX_KEPT && newestFirst === (direction === "older")) top.current?.scrollIntoView();
+  };
   const older = !follow && state.older.length > 0 && (
-    <button aria-busy={busy} onClick={() => more("older")}>
+    <button aria-busy={busy} onClick={() => readOn("older")}>
       Read older
     </button>
   );
   const newer = !follow && (
-    <button aria-busy={busy} onClick={() => more("newer")}>
+    <button aria-busy={busy} onClick={() => readOn("newer")}>
       {state.remaining > 0 ? "Read newer" : "Check for new records"}
     </button>
   );
@@ -78,13 +88,22 @@ export function Results({ topic, query, follow, columns }: ResultsProps): VNode 
       {state.skipped && (
         <Notice tone="info">Some records were skipped, because they arrived faster than this page reads them.</Notice>
       )}
-      <div class="pager">
+      <div class="pager" ref={top}>
         <span class="muted">{summaryOf(state, query, newestFirst)}</span>
         <AddColumn records={records} columns={columns} />
         {newestFirst ? newer : older}
         {records.length > 0 && (
-          <button title="As JSON Lines" aria-busy={saving.busy} onClick={save}>
+          <button title="As JSON Lines" aria-busy={saving.busy} onClick={() => save(chosen.length ? chosen : records)}>
             {chosen.length ? `Download ${chosen.length} selected` : "Download"}
+          </button>
+        )}
+        {!follow && (state.remaining > 0 || state.older.length > 0 || records.length === MAX_KEPT) && (
+          <button
+            title="Every record that matches, as JSON Lines"
+            aria-busy={saving.busy}
+            onClick={() => save(allMatches(origin, leaving.signal))}
+          >
+            {saved ? `${integer(saved)} so far` : "Save all matches"}
           </button>
         )}
       </div>

@@ -1,10 +1,10 @@
 import type { VNode } from "preact";
-import { useContext, useLayoutEffect } from "preact/hooks";
+import { useContext, useLayoutEffect, useRef } from "preact/hooks";
 import { topicPath } from "../../api/client";
 import { ConsoleContext } from "../../api/context";
 import { usePoll } from "../../api/use_poll";
 import { useTopicRights } from "../../api/use_rights";
-import { type Address, href, links, parseAddress } from "../../lib/address";
+import { type Address, href, parseAddress } from "../../lib/address";
 import { replaceAddress } from "../../lib/use_address";
 import { Configs } from "../../parts/configs";
 import { DialogButton } from "../../parts/dialog";
@@ -18,10 +18,12 @@ import { defaultTab } from "./facts";
 import { Partitions } from "./partitions";
 import { TopicSummary } from "./summary";
 
+const EXISTS_INTERVAL_MS = 10_000;
+
 export function TopicPage({ topic, address }: { topic: string; address: Address }): VNode {
   const tab = ["records", "partitions", "consumers", "configuration"].find((name) => name === address.path[2]);
   const parent = { label: "Topics", href: href(["topics"]) };
-  const { error, refresh } = usePoll(topicPath(topic, "?limit=1"), null);
+  const { error, refresh } = usePoll(topicPath(topic, "?limit=1"), EXISTS_INTERVAL_MS);
   const rights = useTopicRights(topic);
   const { cluster } = useContext(ConsoleContext);
   // Delete on the cluster is enough too, but no response reports it. It comes with All, which includes Alter.
@@ -32,6 +34,8 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
     const chosen = defaultTab(address.query, rights.refusal("READ") === null);
     replaceAddress(href(["topics", topic, chosen], Object.fromEntries(address.query)));
   }, [tab, rights, topic, address]);
+  const search = useRef<Record<string, string>>({}); // of the Records tab, for the way back to it
+  if (tab === "records") search.current = Object.fromEntries(address.query);
   if (error?.status === 404)
     return (
       <>
@@ -52,7 +56,7 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
       {!rights.denies("DESCRIBE") && <TopicSummary topic={topic} rights={rights} />}
       <Tabs
         tabs={[
-          { label: "Records", href: links.records(topic), current: tab === "records" },
+          { label: "Records", href: href(["topics", topic, "records"], search.current), current: tab === "records" },
           { label: "Partitions", href: href(["topics", topic, "partitions"]), current: tab === "partitions" },
           { label: "Consumers", href: href(["topics", topic, "consumers"]), current: tab === "consumers" },
           { label: "Configuration", href: href(["topics", topic, "configuration"]), current: tab === "configuration" },
