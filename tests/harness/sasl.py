@@ -40,7 +40,7 @@ def add_listener(broker, entries, name="SASL"):
     given[f"{prefix}.sasl.enabled.mechanisms"] = ",".join(entries)
     for mechanism, options in entries.items():
         given[f"{prefix}.{mechanism.lower()}.sasl.jaas.config"] = jaas(mechanism, **options)
-    if "OAUTHBEARER" in entries:  # a case may replace it
+    if "OAUTHBEARER" in entries and not any(key.endswith("sasl.server.callback.handler.class") for key in given):
         given[f"{prefix}.oauthbearer.sasl.server.callback.handler.class"] = (
             f"{PACKAGE}.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")
     return port

@@ -25,8 +25,8 @@ HOUR_MS = 3_600_000
 # Configuration keys that Apache Kafka doesn't have.
 OURS = {"log.scrub.bytes.per.second", "log.scrub.enable", "log.scrub.interval.ms",
         "broker.crash.detection.enable", "broker.degradation.detection.enable",
-        "enable.under.replicated.topic.creation", "moldau.admin.listener", "moldau.defaults", "moldau.mirror.version", "quorum.acks.version",
-        "telemetry.enable", "telemetry.max.series", "unclean.recovery.timeout.ms"}
+        "enable.under.replicated.topic.creation", "moldau.admin.listener", "moldau.console.token", "moldau.defaults", "moldau.mirror.version",
+        "quorum.acks.version", "telemetry.enable", "telemetry.max.series", "unclean.recovery.timeout.ms"}
 # Kafka builds these from hash maps: their order says nothing.
 UNORDERED_ROWS = {"CreatePartitions": ("results", "name"), "DeleteRecords": ("topics", "name"),
                   "ElectLeaders": ("replica_election_results", "topic"), "AlterReplicaLogDirs": ("results", "topic_name")}

@@ -61,7 +61,7 @@ def playground_tour_of_the_manual(context):
     playground.start(first)
     console = f"http://127.0.0.1:{playground.admin_port}/"
     assert console in playground.process.output()
-    assert json.loads(playground.run("moldau playground status --format json").stdout)["console"] == console
+    assert json.loads(playground.run("moldau playground status --format json").stdout)["console"].startswith(f"{console}#token=")
     assert Console(playground).get("/cluster")["cluster_id"]
     printed = {}
     for line in lines:

@@ -40,7 +40,7 @@ def test_a_new_broker_inherits_nothing_from_a_decommissioned_one_with_its_id(con
     format_storage(second)
     second.start()
     settings = {entry["key"]: entry["value"] for name in ("2", "default") for entry in moldau_json(second, f"config describe broker {name}")}
-    assert "leader.demoted.brokers" not in settings and "auto.heal.excluded.brokers" not in settings
+    assert "leader.demoted.brokers" not in settings and "cordoned.log.dirs" not in settings
     assert settings.get("log.retention.ms") != "12345" and "leader.replication.throttled.rate" not in settings
 
 
@@ -92,6 +92,8 @@ def move_replicas(cluster: Cluster, broker: int) -> None:
 
     twice(f"broker decommission {broker} --drain-only --throttle 50MB")
     assert all(len(replicas) == 3 and broker not in replicas for replicas in replicas_of(cluster, "t"))
+    moldau_json(cluster, f"config alter broker {broker} --delete cordoned.log.dirs")
+    wait_until(lambda: "cordoned" not in moldau(cluster, "reassign", "plan", "--balance").stderr, 30, "the end of the cordon")
     twice("reassign start --balance --throttle 50MB")
     twice("reassign start t --replication-factor 2 --throttle 50MB")
     twice("reassign start t --replication-factor 3")

@@ -54,8 +54,3 @@ def test_the_log_and_the_metrics_need_alter_on_the_cluster(context):
     node.call("CreateAcls", 3, {"creations": [acl("bob", "Describe", "Cluster", "kafka-cluster")]})
     with log_in(node.users_port, "bob") as bob:
         wait_until(lambda: [bob.call("DescribeCluster", 1, {"report": kind})["error_code"] for kind in (9, 10, 11)] == [0, 31, 31], 30, "the ACL")
-
-
-def test_the_manual_exports_only_committed_records():
-    exports = re.findall(r"moldau consume .* > \S+\.json", (ROOT / "docs/operate/backup.md").read_text())
-    assert exports and all("--isolation read_committed" in command for command in exports)

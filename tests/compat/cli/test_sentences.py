@@ -39,7 +39,7 @@ def test_other_changes_end_with_a_sentence(context) -> None:
         assert at_terminal(node, line, input=given) == sentence + "\n"
     for line, given, sentence in [
         ("acl add --allow-principal User:bob --topic a --producer", "", "Added 3 ACLs."),
-        ("acl remove --topic a", "", "Removed 3 ACLs."),
+        ("acl remove --topic a --yes", "", "Removed 3 ACLs."),
         ("apply -", "topics: {b: }", "Made 1 change."),
     ]:
         *table, last = at_terminal(node, line, input=given).splitlines()

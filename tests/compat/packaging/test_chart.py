@@ -108,7 +108,8 @@ def test_the_nodes_ports_and_machines_are_their_own(tmp_path):
     file = objects["ConfigMap", "moldau"]["data"]["server.properties"]
     assert "moldau.admin.listener=:9404\n" in file and "moldau.trusted.networks=private,203.0.113.0/24" in file
     shared = rendered_objects(tmp_path, {"shareMachines": True, "networkPolicy": {"enabled": False}})
-    assert ("NetworkPolicy", "moldau") not in shared and "required" not in str(shared["StatefulSet", "moldau"]["spec"]["template"]["spec"]["affinity"])
+    assert ("NetworkPolicy", "moldau") not in shared
+    assert "required" not in str(shared["StatefulSet", "moldau"]["spec"]["template"]["spec"]["affinity"])
 
 
 def test_the_api_server_accepts_the_features(release):

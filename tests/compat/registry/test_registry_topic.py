@@ -33,7 +33,7 @@ def test_it_is_off_by_default_and_leaves_the_topic_alone(context):
     rdkafka.create(broker, "_schemas", config={"cleanup.policy": "compact"})
     assert KEY in refusal(broker, "schema", "list")
     moldau(broker, "produce", "_schemas", "--key-separator", "=", input=b"key=value\n")
-    moldau(broker, "topic", "delete", "_schemas")
+    moldau(broker, "topic", "delete", "_schemas", "--yes")
 
 
 def test_a_wrong_listener_is_refused_with_the_choices(context):
@@ -74,7 +74,7 @@ def test_an_export_of_the_cluster_leaves_it_out(context):
 def test_nothing_can_remove_its_records_until_it_is_turned_off(context):
     broker, registry = registry_node(context)
     assert registry.register("a", "int") == 1
-    for line in ("topic delete _schemas", "topic alter _schemas --partitions 2", "config alter topic _schemas --set cleanup.policy=delete",
+    for line in ("topic delete _schemas -y", "topic alter _schemas --partitions 2", "config alter topic _schemas --set cleanup.policy=delete",
                  "config alter topic _schemas --delete flush.messages", "produce _schemas --key-separator ="):
         assert "schema registry" in refusal(broker, *line.split(), input=b"key=value\n"), line
     trim = {"topics": [{"name": "_schemas", "partitions": [{"partition_index": 0, "offset": 1}]}], "timeout_ms": 5000}
@@ -85,7 +85,7 @@ def test_nothing_can_remove_its_records_until_it_is_turned_off(context):
     broker.start()
     assert answer(broker, "schema", "show", "a")["id"] == 1  # it stays on without a listener
     assert "moldau.schema.registry.listener" in moldau(broker, "features", "disable", "--feature", "moldau.registry.version").stderr
-    moldau(broker, "topic", "delete", "_schemas")
+    moldau(broker, "topic", "delete", "_schemas", "--yes")
 
 
 def test_a_takeover_waits_for_a_suitable_topic_and_for_the_old_registry(context):

@@ -115,7 +115,8 @@ def test_moldau_agrees_with(context, library, count):
     for name in dice.choices(other.names, k=count):
         value = {name: any_value(dice, name.partition("_")[2])}
         body = json.dumps({"value": {"json": json.dumps(value)}})
-        response = console.raw("POST", "/api/v1/topics/t/records", {"Content-Type": "application/json"}, body)
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {console.token}"}
+        response = console.raw("POST", "/api/v1/topics/t/records", headers, body)
         assert response.status == 200 or name in str(response.json()), value
         accepted += [value] * (response.status == 200)
     expected = [other.encode(value) for value in accepted]

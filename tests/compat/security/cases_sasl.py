@@ -265,7 +265,7 @@ def sasl_delegation_token_works_until_it_expires(context):
             request = {"hmac": base64.b64decode(expiring[1]), "expiry_time_period_ms": -1}
             assert owner.call("ExpireDelegationToken", 2, request)["error_code"] == 0
         wait_until(lambda: not accepts(port, sasl.scram, *expiring, token=True), 30, "the token's end")
-        with pytest.raises(Rejected):
+        with pytest.raises((Rejected, Closed, OSError)):  # the broker closes the token's connections
             sasl.scram(connection, *expiring, "SCRAM-SHA-512", token=True)
     login = sasl.client_properties("SCRAM-SHA-256", username=kept[0], password=kept[1], tokenauth="true")
     assert command(context, f"127.0.0.1:{port}", login).returncode == 0

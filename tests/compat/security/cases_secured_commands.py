@@ -21,6 +21,7 @@ STEPS = [
     ("topic describe", "orders", 0, "orders"),
     ("config alter", "topic orders --set retention.ms=424242", 0, "orders"),
     ("config describe", "topic orders", 0, "424242"),
+    ("console", "", 0, "https://"),
     ("produce", "orders --partition 0", 0, ""),
     ("consume", "orders --group readers --max-messages 1", 0, "a line"),
     ("group list", "", 0, "readers"),

@@ -52,7 +52,7 @@ def acl_command_adds_lists_and_removes(context):
         moldau(at, f"acl {wrong}", 2)
     assert "no ACL matches" in moldau(at, "acl remove --topic ord")[1]
     assert moldau(at, f"acl remove {consumer} --dry-run")[0] == moldau(at, f"acl remove {consumer}")[0] == planned
-    assert moldau(at, "acl remove --topic ord --resource-pattern-type prefixed")[0] == denied
+    assert moldau(at, "acl remove --topic ord --resource-pattern-type prefixed -y")[0] == denied
     assert moldau(at, "acl list")[0] == []
     assert 'on TOPIC PREFIXED "ord"; cause: DeleteAcls' in node.log.read_text()
     assert "authorizer.class.name" in moldau(["-b", context.broker.bootstrap], "acl list", 1)[1]

@@ -99,7 +99,7 @@ def test_the_first_cluster_of_the_manual_is_secured(context):
     shutil.rmtree(hosts.named["c"].data / "moldau")
     hosts.named["d"] = hosts.named["c"]
     hosts.deploy("d")
-    wait_until(lambda: "d:9092" in hosts.shell("moldau cluster brokers --context prod").stdout, 60, "broker 4")
+    wait_until(lambda: "d" in hosts.shell("moldau cluster brokers --context prod").stdout.split(), 60, "broker 4")
 
 
 @pytest.mark.full

@@ -95,7 +95,8 @@ def test_a_node_for_localhost_serves_only_its_machine_until_it_is_told_otherwise
     assert (machines.context.folder / "1/data").stat().st_mode & 0o007 == 0
 
 
-@pytest.mark.parametrize(("text", "options"), [(SAMPLE, ["--container"]), (SAMPLE.replace("//localhost", "//example"), [])], ids=["container", "named"])
+@pytest.mark.parametrize(("text", "options"), [(SAMPLE, ["--container"]), (SAMPLE.replace("//localhost", "//example"), [])],
+                         ids=["container", "named"])
 def test_other_nodes_serve_private_networks_and_not_the_internet(machines, text, options):
     machines.start(text, *options)
     assert [machines.ask(port, machines.private) for port in (9092, 9093)] == ["served", "served"]

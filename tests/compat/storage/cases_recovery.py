@@ -53,7 +53,7 @@ def check_format_2(broker):
         response = call(broker.port, "OffsetFetch", 5, {"group_id": "billing", "topics": [{"name": "orders", "partition_indexes": [0]}]})
         return response["error_code"] == 0 and response["topics"][0]["partitions"]
     assert words("consume orders --exit") == [f"o{n}" for n in range(100)]
-    assert words("consume payments --exit") == ["first", "aborted", "second"]
+    assert words("consume payments --exit --isolation read_uncommitted") == ["first", "aborted", "second"]
     assert words("consume payments --exit --isolation read_committed") == ["first", "second"]
     assert wait_until(transaction_state, 30, "the transactional id") == "CompleteCommit"
     assert wait_until(offsets, 30, "the group's offsets")[0]["committed_offset"] == 100

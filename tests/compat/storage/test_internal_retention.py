@@ -11,7 +11,7 @@ def test_group_offsets_survive_the_removal_of_their_cleanup_policy(context):
     node = context.new_broker(QUICK).start()
     create_on(node, "t", [1])
     moldau(node, "group", "reset-offsets", "g", "--topic", "t", "--to-earliest", "--execute")
-    moldau(node, "config", "alter", "topic", "__consumer_offsets", "--delete", "cleanup.policy")
+    moldau(node, "config", "alter", "topic", "__consumer_offsets", "--delete", "cleanup.policy", "--yes")
     for offset in range(3):
         moldau(node, "produce", "t", input=b"expires\n")
         wait_until(lambda o=offset: not (node.data / "t-0" / f"{o:020}.log").exists(), 30, "a retention check")

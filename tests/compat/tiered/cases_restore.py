@@ -168,7 +168,7 @@ def restored_replicas_survive_a_failover_and_fill_a_placeholder(context):
 @case()
 def deleting_the_catalog_topic_warns(context):
     node = context.new_broker().start()
-    warning = moldau(node, "topic", "delete", "__remote_log_metadata", "--if-exists").stderr
+    warning = moldau(node, "topic", "delete", "__remote_log_metadata", "--if-exists", "--yes").stderr
     assert "loses the list of all uploaded segments" in warning
 
 
