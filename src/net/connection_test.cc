@@ -148,6 +148,9 @@ class TestSasl final : public SaslListener {
   void start(std::string_view, io::Lane&, Started started) override {
     started(std::make_unique<Mechanism>());
   }
+  bool is_revoked(std::string_view, const sasl::Identity&, bool, const io::Lane&) const override {
+    return false;
+  }
 
  private:
   struct Mechanism final : sasl::ServerMechanism {

@@ -25,7 +25,7 @@ struct ReportRequestsTest : ::testing::Test, ports::ReportsPort {
 };
 
 TEST_F(ReportRequestsTest, EachApiHasItsOwnReports) {
-  for (const int number : {-1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}) {
+  for (const int number : {-1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 127}) {
     const auto kind = static_cast<int8_t>(number);
     const auto quorum = bench.ask(protocol::DescribeQuorumRequest{.report = kind}, 2);
     const auto cluster = bench.ask(protocol::DescribeClusterRequest{.report = kind}, 0);

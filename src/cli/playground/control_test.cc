@@ -8,7 +8,7 @@ namespace {
 using enum NodeState;
 
 Snapshot with_states(NodeState one, NodeState two, NodeState three) {
-  return {{}, {{{one, 11}, {two, 12}, {three, 0}}}, true};
+  return {{}, {{{one, 11}, {two, 12}, {three, 0}}}, "token"};
 }
 
 TEST(PlaygroundControl, MessagesSurviveEncoding) {

@@ -40,7 +40,7 @@ std::string_view slip_in_name(std::string_view name) {
 // A certificate's subject has commas, and may name a wildcard host.
 std::string_view slip_in_user(std::string_view name) {
   if (name.empty()) return "has no name";
-  if (name.contains(kUserPrefix)) return "has User: inside the name";
+  if (name.contains(kUserPrefix) || lower_case(name).starts_with("user:")) return "has User: inside the name";
   if (!name.contains('=')) return slip_in_name(name);
   const std::string subject =
       absl::StrReplaceAll(std::string(name), {{"\\,", "_"}, {"\\;", "_"}, {"=*.", "=_"}});

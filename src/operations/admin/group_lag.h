@@ -23,9 +23,8 @@ struct PartitionLag {
   std::optional<int64_t> start = std::nullopt, end = std::nullopt;  // of the log
   bool is_unreadable = false;  // the coordinator could not read the offset
 
-  int64_t missed() const {
-    return offset && start > offset ? *start - *offset : 0;
-  }  // deleted before they were read
+  // Records that were deleted before they were read.
+  int64_t missed() const { return offset && start > offset ? *start - *offset : 0; }
   // "none", "before_start" or "beyond_end". Empty if the offset is within the log, or if that is unknown.
   std::string_view odd_position() const;
 };

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "operations/admin/group_lag.h"
+
 namespace moldau::client {
 namespace {
 
@@ -41,7 +43,7 @@ TEST(GroupReset, FailedLookupNamesThePartition) {
   EXPECT_EQ(plan_reset(names, {ResetTo::kLogEnd}, {}, found).error().message, "t-1: LEADER_NOT_AVAILABLE");
 }
 
-TEST(GroupLag, CoversAssignedAndCommittedPartitionsAndIsNeverNegative) {
+TEST(GroupLag, CoversAssignedAndCommittedPartitions) {
   const GroupInfo group{.members = {{}, {.assignment = {{"t", {1, 2}}}}}};
   const auto partitions = partitions_of_group(group, {{{{"t", 0}, 7}, {{"t", 1}, 8}}});
   ASSERT_EQ(partitions.size(), 3U);
@@ -49,9 +51,17 @@ TEST(GroupLag, CoversAssignedAndCommittedPartitionsAndIsNeverNegative) {
   EXPECT_EQ(partitions.at({"t", 1}).member, 1U);
   EXPECT_EQ(partitions.at({"t", 1}).committed, 8);
   EXPECT_FALSE(partitions.at({"t", 2}).committed);
-  EXPECT_EQ(consumer_lag(7, 10), 3);
-  EXPECT_EQ(consumer_lag(INT64_MAX, 10), 0);
-  EXPECT_FALSE(consumer_lag(7, std::nullopt));
+}
+
+TEST(GroupLag, NamesPositionsOutsideTheLog) {
+  const auto at = [](std::optional<int64_t> offset) {
+    return PartitionLag{.name = {"t", 0}, .offset = offset, .lag = std::nullopt, .start = 10, .end = 50};
+  };
+  EXPECT_EQ(at(std::nullopt).odd_position(), "none");
+  EXPECT_EQ(at(7).odd_position(), "before_start");
+  EXPECT_EQ(at(7).missed(), 3);
+  EXPECT_EQ(at(50).odd_position(), "");
+  EXPECT_EQ(at(INT64_MAX).odd_position(), "beyond_end");
 }
 
 }  // namespace

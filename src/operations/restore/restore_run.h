@@ -22,8 +22,13 @@ class RestoreRun {
  public:
   using ProgressOf = std::function<tiered::RestoreProgress(std::string step)>;
 
-  RestoreRun(Cluster& cluster, const RestoreTarget& target, Warn warn, ProgressOf progress, std::function<WallMs()> wall_ms)
-      : cluster_(cluster), target_(target), warn_(std::move(warn)), progress_of_(std::move(progress)), wall_ms_(std::move(wall_ms)) {}
+  RestoreRun(Cluster& cluster, const RestoreTarget& target, Warn warn, ProgressOf progress,
+             std::function<WallMs()> wall_ms)
+      : cluster_(cluster),
+        target_(target),
+        warn_(std::move(warn)),
+        progress_of_(std::move(progress)),
+        wall_ms_(std::move(wall_ms)) {}
 
   // Changes nothing. Call it before run().
   Status check();

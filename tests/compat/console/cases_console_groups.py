@@ -156,7 +156,7 @@ def console_previews_and_commits_offsets(context):
         assert refusal(console.put, "/group/offsets", body, id="a/b") == INVALID, body
 
     assert console.put("/group/offsets", offsets(("orders", 0, 2), ("orders", 1, INT64_MAX)), id="a/b") == {"warnings": []}
-    assert lags(console.get("/group", id="a/b")) == [("orders", 0, 2, 10, 8, None), ("orders", 1, INT64_MAX, 20, 0, None)]
+    assert lags(console.get("/group", id="a/b")) == [("orders", 0, 2, 10, 8, None), ("orders", 1, INT64_MAX, 20, None, None)]
     try:
         raise AssertionError(console.put("/group/offsets", offsets(("orders", 0, 5), ("orders", 1, 6), ("orders", 2, 7)), id="a/b"))
     except ApiError as error:

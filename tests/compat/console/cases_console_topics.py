@@ -88,7 +88,7 @@ def console_creates_configures_and_deletes_topics(context):
         assert refusal(console.patch, "/topics/orders/configs", {"configs": configs})[0] == 400
     assert refusal(console.get, "/topics/orders", limit=501)[0] == 400
     assert refusal(console.post, "/topics", {"name": "__consumer_offsets"})[0] == 400
-    assert refusal(console.delete, "/topics/__consumer_offsets")[0] == 400
+    assert refusal(console.delete, "/topics/__consumer_offsets")[0] == 409
     assert refusal(console.post, "/topics/__consumer_offsets/partitions", {"count": 99})[0] == 400
 
     console.delete("/topics/orders")

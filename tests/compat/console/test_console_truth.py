@@ -170,7 +170,7 @@ def test_console_tells_the_truth_about_moves_and_brokers(context):
         submit(page, "Save")
         expect(page.get_by_text("No reassignment is running")).to_be_visible()
         expect(page.get_by_text(re.compile("hrottle"))).to_have_count(0)
-        page.goto("/#/brokers/2")
+        page.goto("/#/brokers/1")
         expect(region(page, "Clients").locator("tbody tr").last).to_contain_text("fetcher")
         page.set_viewport_size(PHONE)
         check_on_phone(page, "broker")

@@ -212,6 +212,8 @@ def alerts_fire_for_a_group_that_stops_committing(context):
     append(cluster.any_alive(), "t", batch([b"an hour old"], int(time.time() * 1000) - 3_600_000))
     moldau_json(cluster, "group reset-offsets g --topic t --to-offset 2 --execute")
     recorder.expect("MoldauConsumerGroupBehind", "MoldauConsumerGroupStalled")
+    moldau_json(cluster, "topic trim t -p 0 --before 3")
+    recorder.expect("MoldauConsumerGroupOutOfRange")
 
 
 @outage_case

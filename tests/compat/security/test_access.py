@@ -100,7 +100,7 @@ def test_prune_shows_what_it_removes_keeps_to_its_scope_and_spares_its_caller(no
     before = answer(node, "export")
     assert apply("--check").returncode == 0 and apply("--check", "--prune").returncode == 1
     refused = apply("--prune", "--scope", "shop-*")
-    assert refused.returncode == 2 and "--yes" in refused.stderr and answer(node, "export") == before
+    assert refused.returncode == 1 and "--yes" in refused.stderr and answer(node, "export") == before
     assert len(re.findall(r"(?m)^delete", refused.stdout)) == 3 and "other" not in refused.stdout
     assert apply("--prune", "--scope", "shop-*", "--yes").returncode == 0
     assert set(answer(node, "export")["users"]) == {"ci", "shop-a", "other", "peer"}

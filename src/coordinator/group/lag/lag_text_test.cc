@@ -40,8 +40,7 @@ TEST(LagText, ShareLagLeavesOutFinishedRecordsAndUnknownOffsets) {
   group.topics[0].offsets[2].finished = -1;
   const std::string text = lag_text({group}, ends_at({10, 10, 10}), {}, kLimit);
   EXPECT_TRUE(text.contains("\nmoldau_share_lag{group=\"g\",partition=\"0\",topic=\"t\"} 5\n"));
-  EXPECT_TRUE(text.contains("\nmoldau_share_lag{group=\"g\",partition=\"1\",topic=\"t\"} 0\n"));
-  EXPECT_EQ(occurrences(text, "\nmoldau_share_lag"), 2U);
+  EXPECT_EQ(occurrences(text, "\nmoldau_share_lag"), 1U);
   EXPECT_EQ(occurrences(text, "\nkafka_consumergroup"), 0U);
 }
 

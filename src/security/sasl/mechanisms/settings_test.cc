@@ -9,6 +9,10 @@ const std::string kPlainEntry = "org.apache.kafka.common.security.plain.PlainLog
 const std::string kScramEntry = "org.apache.kafka.common.security.scram.ScramLoginModule required ";
 const std::string kOAuthEntry =
     "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
+const std::string kOAuthHandlerKey = "listener.name.out.oauthbearer.sasl.server.callback.handler.class";
+const std::string kUnsignedHandler =
+    "org.apache.kafka.common.security.oauthbearer.internals.unsecured."
+    "OAuthBearerUnsecuredValidatorCallbackHandler";
 
 TEST(JaasTest, ReadsQuotesEscapesAndComments) {
   const auto entry = parse_jaas_config(R"(a.B REQUIRED /* x */ one="a;\"b\\\101" two = 'c d' // e
@@ -161,7 +165,8 @@ TEST(SettingsTest, OnlyTheInterBrokerLoginMayLackCredentials) {
   for (const char* mechanism : {"PLAIN", "SCRAM-SHA-512", "OAUTHBEARER"}) {
     const config::Properties node{{"sasl.enabled.mechanisms", mechanism},
                                   {"sasl.mechanism.inter.broker.protocol", mechanism},
-                                  {"sasl.mechanism.controller.protocol", mechanism}};
+                                  {"sasl.mechanism.controller.protocol", mechanism},
+                                  {kOAuthHandlerKey, kUnsignedHandler}};
     const NodeSettings broker = read_node_settings(node, {"OUT", true, true}, jvm).value();
     EXPECT_TRUE(std::holds_alternative<MissingLogin>(broker.login->details));
     EXPECT_TRUE(broker.listener->warnings.back().contains("cannot connect to other brokers"));
@@ -213,8 +218,9 @@ TEST(SettingsTest, ANodeRefusesClientAssertionsEvenBesideASecret) {
 TEST(SettingsTest, SignedTokensFailClosed) {
   config::Properties node{{"sasl.enabled.mechanisms", "OAUTHBEARER"},
                           {"listener.name.out.oauthbearer.sasl.jaas.config", kOAuthEntry}};
+  const std::string& handler = kOAuthHandlerKey;
+  node[handler] = kUnsignedHandler;
   EXPECT_TRUE(read_node_settings(node, {"OUT", true}, {})->listener->warnings.at(0).contains("unsigned"));
-  const std::string handler = "listener.name.out.oauthbearer.sasl.server.callback.handler.class";
   node[handler] = "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
   EXPECT_TRUE(listener_error(node).contains("set sasl.oauthbearer.jwks.endpoint.url"));
   node["sasl.oauthbearer.jwks.endpoint.url"] = "file:/keys";
@@ -229,7 +235,7 @@ TEST(SettingsTest, SignedTokensFailClosed) {
   node[handler] = "org.apache.kafka.common.security.authenticator.SaslServerCallbackHandler";
   EXPECT_TRUE(listener_error(node, jvm).contains("cannot check OAUTHBEARER tokens"));
   node.erase(handler);
-  EXPECT_TRUE(listener_error(node, jvm).contains("would accept unsigned tokens"));
+  EXPECT_TRUE(listener_error(node, jvm).contains("has no validator"));
 }
 
 }  // namespace
