@@ -49,13 +49,14 @@ int64_t count_sound(const ControllerView& view, const TopicPartition& which,
   });
 }
 
-// A leader can still hand over in order, and internal topics go on.
+// A follower stops at half of the reserve; that of an internal topic uses it up. A leader can still hand over in order.
 bool is_too_full_to_follow(const ControllerView& view, const TopicImage& topic,
                            const PartitionRegistration& partition, BrokerId replica) {
   const auto* disk = reported_disk(view, partition, replica);
   constexpr int64_t kLargeBatchBytes = 1 << 20;
-  return disk && disk->usable_bytes < std::max(disk->reserve_bytes / 2, kLargeBatchBytes) &&
-         replica != partition.leader && !is_internal_topic(topic.name) &&
+  if (!disk || replica == partition.leader) return false;
+  const int64_t kept_free = is_internal_topic(topic.name) ? 0 : disk->reserve_bytes / 2;
+  return disk->usable_bytes < std::max(kept_free, kLargeBatchBytes) &&
          is_fuller_than_isr(view, topic, partition, replica);
 }
 

@@ -137,6 +137,19 @@ def one_full_disk_gives_up_its_leaders_and_follows_a_trim(context):
 
 
 @case(full=True)
+def a_follower_without_a_free_byte_holds_up_no_offset_commit(context):
+    cluster = small_cluster(context)
+    create(cluster, "t", [1, 2, 3])
+    moldau(cluster, "produce", "t", input=b"x")
+    moldau(cluster, "consume", "t", "--group", "g", "--exit")
+    cluster.in_sync("__consumer_offsets", 3)
+    coordinator = leader(cluster, "__consumer_offsets")
+    next(node for node in cluster.brokers.values() if node is not coordinator).disk.fill_completely()
+    cluster.in_sync("__consumer_offsets", 2, within=15)  # an idle follower never lags
+    moldau_json(coordinator, "group reset-offsets g --topic t --to-earliest --execute")
+
+
+@case(full=True)
 def a_broker_that_cannot_write_its_metadata_log_is_fenced_until_it_can(context):
     cluster = small_cluster(context)
     full, other = cluster.brokers[1], cluster.brokers[2]
