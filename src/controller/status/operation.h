@@ -65,6 +65,7 @@ enum class Operation : uint8_t {
   kDamagedLog,
   kThrottle,
   kGrowth,  // of a default replication factor
+  kSlack,
 };
 
 constexpr std::string_view name_of(Operation operation) {
@@ -99,7 +100,8 @@ constexpr std::string_view name_of(Operation operation) {
                                          "full disk",
                                          "damaged log",
                                          "throttle of a reassignment",
-                                         "growth of the replication factor"};
+                                         "growth of the replication factor",
+                                         "change of the quorum's slack"};
   return kNames[static_cast<int>(operation)];
 }
 

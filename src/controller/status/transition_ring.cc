@@ -46,6 +46,8 @@ Cause TransitionRing::true_cause(const TopicPartition& which, const PartitionReg
                                  const PartitionRegistration& after) {
   Cause cause = cause_;
   const bool is_proposal = cause_.operation == Operation::kIsrChange;
+  if (is_proposal && after.slack != before.slack && after.isr == before.isr)
+    cause.operation = Operation::kSlack;
   if (after.hand_over && !before.hand_over) hand_overs_[which] = cause_;
   if (before.hand_over && !after.hand_over) {
     const auto begun = hand_overs_.extract(which);

@@ -32,6 +32,8 @@ def test_history_names_a_demotion_an_election_a_degradation_and_healing(context,
     moldau(other, "elect", "preferred", "--all")
     assert cause_of_last(other, "leader", 1) == "preferred election"
     append(first, "t", batches.batch([b"b"]))
+    for each in moldau_json(other, "controller partition t 0")["transitions"]:
+        assert each["cause"] != "ISR change" or each["before"]["isr"] != each["after"]["isr"], each
     with disk.stalled(), Connection(first.port) as connection:
         connection.send("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
         cause_of_last(other, "leader", 2)  # a quorum topic has no leader in between, and then an election from log ends
