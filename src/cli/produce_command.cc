@@ -11,6 +11,7 @@
 #include "cli/record_import.h"
 #include "cli/schemas/record_encoder.h"
 #include "cli/schemas/schema_options.h"
+#include "cli/schemas/topic_schemas.h"
 #include "client/sender.h"
 #include "config/suggestion.h"
 #include "config/value.h"
@@ -26,9 +27,12 @@ struct ProduceOptions {
   std::vector<std::string> headers;
   int32_t partition = -1;
   int16_t quorum_required_acks = 0;  // 0: not given
-  bool new_timestamps = false;
+  bool new_timestamps = false, plain = false;
   SchemaOptions schemas;
 
+  bool leaves_schemas_open() const {
+    return !plain && input == "lines" && !schemas.key.is_set() && !schemas.value.is_set();
+  }
   bool reads_json() const { return input == "json" || schemas.value.is_set(); }
 };
 
@@ -179,12 +183,15 @@ std::string sent_sentence(const std::string& topic, const Sender& sender) {
   return fmt::format("{} to partition {} of topic {}{}.", start, partition, topic, offsets);
 }
 
-Status produce(Session& session, const ProduceOptions& options) {
+Status produce(Session& session, ProduceOptions options) {
   TRY_ASSIGN(const SenderOptions how, sender_options(options));
   if (options.schemas.key.is_set() && options.input != "json" && options.key_separator.empty())
     return invalid_request("a schema for the key needs --key-separator or --input json");
-  TRY_ASSIGN(const RecordEncoder encoder, open_encoder(session, options.schemas));
   TRY_ASSIGN(auto topic, existing_topic(session.cluster, options.topic));
+  if (options.leaves_schemas_open())
+    TRY(pick_topic_schemas(session.schemas, session.cluster, topic, !options.key_separator.empty(),
+                           options.schemas));
+  TRY_ASSIGN(const RecordEncoder encoder, open_encoder(session, options.schemas));
   Sender sender(session.cluster, std::move(topic), how);
   TRY(sender.begin());
   if (session.interactive)
@@ -239,6 +246,7 @@ void add_produce_action(CommandLine& line) {
       ->check(CLI::Range(2, INT16_MAX))
       ->excludes(acks);
   add_encoding_options(app, options->schemas);
+  app.add_flag("--plain", options->plain, "do not encode lines with the subjects TOPIC-key and TOPIC-value");
 }
 
 }  // namespace moldau::cli

@@ -9,6 +9,7 @@ from harness.broker import MOLDAU
 from harness.commands import lines, moldau, moldau_json
 from harness.console import Console, refusal
 from harness.processes import Process, run
+from harness.registry import record, registry_node
 from harness.waiting import wait_until
 
 HOUR_MS = 3_600_000
@@ -185,3 +186,17 @@ def test_a_script_deletes_no_internal_topic_and_not_everybodys_acls(node):
     moldau_json(node, "acl add --allow-principal User:a --operation Read --topic t")
     assert "--yes" in moldau_json(node, "acl remove --topic t", code=1) and len(moldau_json(node, "acl list")) == 1
     assert len(moldau_json(node, "acl remove --topic t --yes")) == 1
+
+
+def test_produce_picks_the_schema_of_a_topic_unless_its_records_are_plain(context):
+    node, registry = registry_node(context)
+    for topic in "encoded", "plain":
+        rdkafka.create(node, topic)
+        registry.register(f"{topic}-value", record("Order", "total"))
+    moldau(node, "produce", "plain", "--plain", input=b"first\n")
+    for topic in "encoded", "encoded", "plain":
+        moldau(node, "produce", topic, "-k", "=", input=b'k={"total": "1"}\n')
+    refused = moldau(node, "produce", "encoded", input=b"text\n", check=False)
+    assert refused.returncode == 1 and "--plain" in refused.stderr
+    assert [each["value"] for each in lines(node, "encoded", "-e", "--decode")] == [{"total": "1"}] * 2
+    assert [each["value"] for each in lines(node, "plain", "-e")] == ["first", '{"total": "1"}']
