@@ -31,7 +31,7 @@ std::string admin_url(const server::Node& node, std::string_view path) {
 }
 
 std::string local_console_link(const server::Node& node) {
-  const std::string link = server::console_link(node.options(), *node.admin_bound());
+  std::string link = server::console_link(node.options(), *node.admin_bound());
   if (!link.contains("://:")) return link;
   return absl::StrReplaceAll(link, {{"://:", "://localhost:"}}) + " (listening on all addresses)";
 }

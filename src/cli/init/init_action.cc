@@ -206,7 +206,7 @@ class ClusterFolder {
   Result<std::string> read_password(const fs::path& path) {
     TRY_ASSIGN(const std::string bytes, read(path));
     TRY_ASSIGN(const std::string text, about(path, decode_text(bytes)));
-    const std::string password(config::trim(text));
+    std::string password(config::trim(text));
     if (!password.empty() && escape_controls(password) == password) return password;
     return about<std::string>(path, invalid_config("it must have one line with the password"));
   }

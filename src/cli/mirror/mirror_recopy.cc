@@ -64,6 +64,7 @@ Result<std::vector<std::string>> check_recopy(Cluster& source, const MirrorStatu
 
 Status delete_copies(Cluster& cluster, const MirrorStatus& status) {
   std::vector<std::pair<std::string, Uuid>> copies;
+  copies.reserve(status.topics.size());
   for (const auto& [name, topic] : status.topics) copies.emplace_back(name, topic.topic_id);
   TRY_ASSIGN(const auto outcomes, delete_topics(cluster, copies));
   for (const TopicOutcome& result : outcomes)

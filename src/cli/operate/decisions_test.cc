@@ -10,6 +10,7 @@
 namespace moldau::cli {
 namespace {
 
+using namespace client;
 using namespace health;
 using namespace health::testing;
 

@@ -18,6 +18,14 @@ int64_t first_offset(const StartPoint& from, int64_t start, int64_t end, int64_t
   return start;
 }
 
+Status check_found(std::span<const OffsetQuery> queries, std::span<const FoundOffset> found) {
+  for (size_t i = 0; i < found.size(); ++i)
+    if (found[i].error != ErrorCode::kNone)
+      return std::unexpected(answer_error(fmt::format("{}-{}", queries[i].topic, queries[i].partition),
+                                          static_cast<int16_t>(found[i].error)));
+  return {};
+}
+
 }  // namespace
 
 Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitionName>& partitions,
@@ -27,7 +35,10 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
   const bool by_time = range.from.kind == StartPoint::Kind::kTime;
   const bool ends_by_time = range.until && range.until->kind == StartPoint::Kind::kTime &&
                             !(by_time && range.until->number == range.from.number);
-  const size_t stride = 2 + (by_time ? 1 : 0) + (ends_by_time ? 1 : 0);
+  std::vector<int64_t> times{kEarliest, kLatest};
+  if (by_time) times.push_back(range.from.number);
+  if (ends_by_time) times.push_back(range.until->number);
+  const size_t stride = times.size();
   Positions positions;
   std::vector<OffsetQuery> queries;
   for (const TopicPartitionName& name : partitions) {
@@ -35,10 +46,7 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
       positions[name].next = at->second;
       if (!range.stop_at_end) continue;
     }
-    queries.push_back({name.topic, name.partition, kEarliest});
-    queries.push_back({name.topic, name.partition, kLatest});
-    if (by_time) queries.push_back({name.topic, name.partition, range.from.number});
-    if (ends_by_time) queries.push_back({name.topic, name.partition, range.until->number});
+    for (const int64_t time : times) queries.push_back({name.topic, name.partition, time});
   }
   // First, so that a higher offset here proves an open transaction, and not just a later append.
   std::vector<FoundOffset> uncommitted;
@@ -46,10 +54,7 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
     TRY_ASSIGN(uncommitted, await_offsets(cluster, queries));
   }
   TRY_ASSIGN(const auto found, await_offsets(cluster, queries, range.reader.read_committed));
-  for (size_t i = 0; i < found.size(); ++i)
-    if (found[i].error != ErrorCode::kNone)
-      return std::unexpected(answer_error(fmt::format("{}-{}", queries[i].topic, queries[i].partition),
-                                          static_cast<int16_t>(found[i].error)));
+  TRY(check_found(queries, found));
   for (size_t i = 0; i < found.size(); i += stride) {
     const TopicPartitionName name{queries[i].topic, queries[i].partition};
     const int64_t end = found[i + 1].offset;

@@ -16,6 +16,30 @@ GroupSample::Streams sample_tasks(const streams::StreamsGroup& group) {
   return out;
 }
 
+// Returns the number of items that it has read.
+size_t sample_topics(const Group& source, const OffsetStore::Topics* topics, GroupSample& group) {
+  const bool has_had_members = !source.listing().protocol_type.empty();
+  const std::vector<std::string> subscribed = source.list_subscriptions();
+  for (const std::string& name : subscribed)
+    if (!topics || !topics->contains(name)) group.topics.push_back({.name = name, .is_read_whole = true});
+  size_t items = group.topics.size();
+  if (!topics) return items;
+  for (const auto& [name, partitions] : *topics) {
+    GroupSample::Topic& topic = group.topics.emplace_back();
+    topic.name = name;
+    // A group without a protocol type never had members. Its clients choose their partitions themselves.
+    topic.is_read_whole = subscribed.empty() ? has_had_members : source.is_subscribed_to(name);
+    topic.offsets.reserve(partitions.size());
+    for (const auto& [partition, committed] : partitions.all()) {
+      if (!committed.topic_id.is_zero()) topic.id = committed.topic_id;
+      // Clients treat a negative offset as no offset.
+      if (committed.offset >= 0) topic.offsets.push_back({PartitionId(partition), Offset(committed.offset)});
+    }
+    items += partitions.size();
+  }
+  return items;
+}
+
 }  // namespace
 
 GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_t max_items) {
@@ -35,28 +59,7 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
     }
     if (const auto* share = dynamic_cast<const share_group::ShareGroup*>(at->second.get()))
       group.share = share->state;
-    const OffsetStore::Topics* topics = shard.offsets().of_group(at->first);
-    if (group.share) continue;
-    const std::vector<std::string> subscribed = at->second->list_subscriptions();
-    for (const std::string& name : subscribed)
-      if (!topics || !topics->contains(name)) group.topics.push_back({.name = name, .is_read_whole = true});
-    items += group.topics.size();
-    if (!topics) continue;
-    for (const auto& [name, partitions] : *topics) {
-      GroupSample::Topic& topic = group.topics.emplace_back();
-      topic.name = name;
-      // A group without a protocol type never had members. Its clients choose their partitions themselves.
-      topic.is_read_whole =
-          subscribed.empty() ? !listing.protocol_type.empty() : at->second->is_subscribed_to(name);
-      topic.offsets.reserve(partitions.size());
-      for (const auto& [partition, committed] : partitions.all()) {
-        if (!committed.topic_id.is_zero()) topic.id = committed.topic_id;
-        // Clients treat a negative offset as no offset.
-        if (committed.offset >= 0)
-          topic.offsets.push_back({PartitionId(partition), Offset(committed.offset)});
-      }
-      items += partitions.size();
-    }
+    if (!group.share) items += sample_topics(*at->second, shard.offsets().of_group(at->first), group);
   }
   if (at != groups.end()) out.next = at->first;
   return out;

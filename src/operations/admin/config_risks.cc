@@ -102,6 +102,13 @@ struct NewLimits {
   bool compacts = false, is_tiered = false;
 };
 
+// An estimate, as if all records had one size.
+int64_t records_beyond(int64_t limit, int64_t records, int64_t bytes) {
+  if (bytes <= limit) return 0;
+  return records - static_cast<int64_t>(static_cast<double>(records) * static_cast<double>(limit) /
+                                        static_cast<double>(bytes));
+}
+
 // `found`: for each partition its start, its end, and with a time limit the first record that stays. Empty if nothing is lost.
 std::string loss_in_topic(const TopicInfo& topic, const NewLimits& limits, std::span<const FoundOffset> found,
                           const ReplicaUsage& usage) {
@@ -118,10 +125,7 @@ std::string loss_in_topic(const TopicInfo& topic, const NewLimits& limits, std::
     if (limits.bytes && records > 0) {
       const auto size = limits.is_tiered ? std::nullopt : usage.size_of(topic.name, partition);
       is_known = is_known && size;
-      if (size > *limits.bytes)
-        excess =
-            records - static_cast<int64_t>(static_cast<double>(records) * static_cast<double>(*limits.bytes) /
-                                           static_cast<double>(*size));
+      excess = records_beyond(*limits.bytes, records, size.value_or(0));
     }
     is_exact = is_exact && excess <= expired;
     all += records;
@@ -170,6 +174,19 @@ Result<std::vector<std::string>> count_losses(Cluster& cluster,
         !loss.empty())
       losses.push_back(std::move(loss));
   return losses;
+}
+
+// A change that the cluster refuses deletes nothing.
+Status forget_refused(Cluster& cluster, std::span<const ResourceChanges> resources,
+                      std::map<std::string, NewLimits>& limits) {
+  TRY_ASSIGN(const auto outcomes, alter_configs(cluster, resources, true));
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const ConfigResource& refused = resources[i].resource;
+    if (outcomes[i].error_code == 0 || !outcomes[i].is_answered) continue;
+    if (refused.kind == ConfigKind::kTopic) limits.erase(refused.name);
+    if (outcomes.size() == 1) limits.clear();
+  }
+  return {};
 }
 
 }  // namespace
@@ -224,6 +241,7 @@ Result<std::vector<std::string>> losses_of_records(Cluster& cluster,
     for (const TopicInfo& topic : all) topics.try_emplace(topic.name);
   }
   std::vector<ConfigResource> described;
+  described.reserve(topics.size());
   for (const auto& entry : topics) described.push_back({ConfigKind::kTopic, entry.first});
   const ConfigSelection keys{
       .keys = std::vector{kRetentionTime.name, kRetentionSize.name, kCleanupPolicy.name, kIsTiered},
@@ -238,13 +256,7 @@ Result<std::vector<std::string>> losses_of_records(Cluster& cluster,
     if (lower.ms || lower.bytes || lower.compacts) limits[described[i].name] = lower;
   }
   if (limits.empty()) return std::vector<std::string>();
-  TRY_ASSIGN(const auto outcomes, alter_configs(cluster, resources, true));
-  for (size_t i = 0; i < outcomes.size(); ++i) {
-    const ConfigResource& refused = resources[i].resource;
-    if (outcomes[i].error_code == 0 || !outcomes[i].is_answered) continue;
-    if (refused.kind == ConfigKind::kTopic) limits.erase(refused.name);
-    if (outcomes.size() == 1) limits.clear();
-  }
+  TRY(forget_refused(cluster, resources, limits));
   return count_losses(cluster, limits, now);
 }
 

@@ -328,6 +328,19 @@ Status keep_throttles(Cluster& cluster, std::span<const Reassignment> own, int64
   return set_throttles(cluster, {}, rate);
 }
 
+namespace {
+
+Status restore_rates(Cluster& cluster, const std::map<int32_t, ThrottleKeys>& former,
+                     const std::set<int32_t>& except) {
+  FormerThrottles changed;
+  for (const auto& [id, rates] : known_throttle_rates(cluster))
+    if (!except.contains(id) && former.contains(id) && former.at(id) != rates)
+      changed.brokers[id] = former.at(id);
+  return restore_throttles(cluster, changed);
+}
+
+}  // namespace
+
 Status end_throttles(Cluster& cluster, MovedPartitions own, const std::map<int32_t, ThrottleKeys>& former) {
   TRY_ASSIGN(const Assignments view, current_assignments(cluster));
   for (const Reassignment& r : view.running) own.erase({r.topic, r.partition});
@@ -361,12 +374,8 @@ Status end_throttles(Cluster& cluster, MovedPartitions own, const std::map<int32
   for (const auto& entry : registered)
     if (!unused.contains(entry.first) || !involved.contains(entry.first)) kept.insert(entry.first);
   TRY(delete_rates(cluster, kept, {kLeaderRate, kFollowerRate}));
-  const std::set<int32_t> moving = plan_throttles({}, view.running, {}).brokers;
-  FormerThrottles changed;
-  for (const auto& [id, rates] : known_throttle_rates(cluster))
-    if (!unused.contains(id) && !moving.contains(id) && former.contains(id) && former.at(id) != rates)
-      changed.brokers[id] = former.at(id);
-  return restore_throttles(cluster, changed);
+  unused.merge(plan_throttles({}, view.running, {}).brokers);
+  return restore_rates(cluster, former, unused);
 }
 
 std::map<int32_t, ThrottleKeys> known_throttle_rates(Cluster& cluster) {

@@ -79,20 +79,44 @@ int64_t fit_rows(std::vector<GroupRow>& rows, size_t max_bytes) {
 
 enum class Shown : uint8_t { kAll, kPositions };
 
+bool is_left_out(Shown shown, const GroupSample::Committed& at) {
+  return shown == Shown::kPositions && !at.has_position;
+}
+
+template <class FigureOf>
+int64_t write_sums(PrometheusText& out, const std::vector<GroupRow>& rows, const std::string& name,
+                   const std::string& help, Shown shown, FigureOf figure_of) {
+  int64_t unknown = 0;
+  out.family(name + "_sum", "gauge", help + ", summed over the partitions of a topic");
+  for (const GroupRow& row : rows) {
+    if (!row.with_sums) continue;
+    for (const GroupSample::Topic& topic : row.group->topics) {
+      if (std::ranges::all_of(topic.offsets, std::bind_front(is_left_out, shown))) continue;
+      int64_t sum = 0;
+      const bool known = std::ranges::all_of(topic.offsets, [&](const GroupSample::Committed& committed) {
+        const Figure figure = is_left_out(shown, committed) ? 0 : figure_of(topic, committed);
+        return figure && !__builtin_add_overflow(sum, *figure, &sum);  // a client may commit any number
+      });
+      if (known)
+        out.sample().label(row.label_name(), row.label).label("topic", topic.name).value(sum);
+      else
+        ++unknown;
+    }
+  }
+  return unknown;
+}
+
 // Writes the family `name` by partition and `name`_sum by topic. Returns the number of series whose value is unknown.
 template <class FigureOf>
 int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, const std::string& name,
                       const std::string& help, Shown shown, FigureOf figure_of) {
-  const auto is_left_out = [shown](const GroupSample::Committed& at) {
-    return shown == Shown::kPositions && !at.has_position;
-  };
   int64_t unknown = 0;
   out.family(name, "gauge", help);
   for (const GroupRow& row : rows) {
     if (!row.with_partitions) continue;
     for (const GroupSample::Topic& topic : row.group->topics) {
       for (const GroupSample::Committed& committed : topic.offsets) {
-        if (is_left_out(committed)) continue;
+        if (is_left_out(shown, committed)) continue;
         if (const Figure figure = figure_of(topic, committed))
           out.sample()
               .label(row.label_name(), row.label)
@@ -104,23 +128,7 @@ int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, co
       }
     }
   }
-  out.family(name + "_sum", "gauge", help + ", summed over the partitions of a topic");
-  for (const GroupRow& row : rows) {
-    if (!row.with_sums) continue;
-    for (const GroupSample::Topic& topic : row.group->topics) {
-      if (std::ranges::all_of(topic.offsets, is_left_out)) continue;
-      int64_t sum = 0;
-      const bool known = std::ranges::all_of(topic.offsets, [&](const GroupSample::Committed& committed) {
-        const Figure figure = is_left_out(committed) ? 0 : figure_of(topic, committed);
-        return figure && !__builtin_add_overflow(sum, *figure, &sum);  // a client may commit any number
-      });
-      if (known)
-        out.sample().label(row.label_name(), row.label).label("topic", topic.name).value(sum);
-      else
-        ++unknown;
-    }
-  }
-  return unknown;
+  return unknown + write_sums(out, rows, name, help, shown, figure_of);
 }
 
 Figure oldest_unread_ms(const GroupSample::Topic& topic, const HighWatermarks& ends,
@@ -223,6 +231,17 @@ void write_share_groups(PrometheusText& out, std::vector<GroupRow> rows, const H
   out.sample().label("reason", "unknown_value").value(unknown);
 }
 
+// The first fetch chooses the start offset, by default at the end. Until then, such a partition has no position.
+std::optional<GroupSample::Committed> share_position(const ClusterImage& image, const std::string& group,
+                                                     PartitionId partition,
+                                                     const ShareStateCalls::Summary& summary) {
+  if (summary.error != ErrorCode::kNone || summary.start_offset.value >= 0)
+    return GroupSample::Committed{partition, summary.start_offset, summary.delivery_complete_count};
+  const std::string* reset = image.config(ConfigType::kGroup, group, "share.auto.offset.reset");
+  if (!reset || *reset == "latest") return std::nullopt;
+  return GroupSample::Committed{partition, Offset(0), *reset == "earliest" ? 0 : -1, false};
+}
+
 }  // namespace
 
 std::vector<ShareStateCalls::Target> share_partitions(const std::vector<GroupSample>& groups) {
@@ -241,17 +260,11 @@ void add_share_offsets(std::vector<GroupSample>& groups,
     for (const TopicPartition& id : group.share->initialized) {
       const ShareStateCalls::Summary& summary = *next++;
       const TopicImage* topic = image.topic(id.topic_id);
-      // The first fetch chooses the start offset, by default at the end.
-      const bool is_new = summary.error == ErrorCode::kNone && summary.start_offset.value < 0;
-      const std::string* reset =
-          is_new ? image.config(ConfigType::kGroup, group.id, "share.auto.offset.reset") : nullptr;
-      if (!topic || (is_new && (!reset || *reset == "latest"))) continue;
+      const auto position = share_position(image, group.id, id.partition, summary);
+      if (!topic || !position) continue;
       if (group.topics.empty() || group.topics.back().id != topic->id)
         group.topics.push_back({topic->name, topic->id, {}});
-      group.topics.back().offsets.push_back(
-          reset
-              ? GroupSample::Committed{id.partition, Offset(0), *reset == "earliest" ? 0 : -1, false}
-              : GroupSample::Committed{id.partition, summary.start_offset, summary.delivery_complete_count});
+      group.topics.back().offsets.push_back(*position);
     }
   }
 }
