@@ -139,7 +139,7 @@ def cli_groups(context):
     described = answer(broker, "group", "describe", group)[0]
     assert (described["state"], described["type"], described["lag"]) == ("Stable", "classic", 1), described
     assert [(o["partition"], o["committed_offset"], o["end_offset"], o["lag"]) for o in described["offsets"]] == \
-        [(0, 2, 3, 1), (1, None, 0, None)], described
+        [(0, 2, 3, 1), (1, None, 0, 0)], described
     assert described["members"][0]["client"] == "walker"
     assert sorted(described["members"][0]["partitions"]) == [f"{topic}-0", f"{topic}-1"], described
     for arguments in (("delete", group), ("reset-offsets", group, "--topic", topic, "--to-earliest", "--execute")):

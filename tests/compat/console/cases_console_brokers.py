@@ -140,9 +140,11 @@ def console_decommissions_a_broker(context):
         picture(page, "decommission")
         button(page, "Move replicas").click()
         page.get_by_label("Throttle").fill("5000")
-        submit(page, "Move replicas", confirm="broker 2")
+        with page.expect_request(lambda request: request.method == "POST") as sent:
+            submit(page, "Move replicas", confirm="broker 2")
+        assert sent.value.post_data_json["throttle"] == 5000 * 1024
         expect(page.get_by_text("The broker has no replicas")).to_be_visible()
-        assert console.get("/reassignments")["throttle"] == 5000 * 1024
+        wait_until(lambda: console.get("/reassignments").get("throttle") is None, 30, "the end of the throttle")
         cluster.brokers[2].stop()
         button(page, "Unregister").click()
         submit(page, "Unregister", confirm="broker 2")

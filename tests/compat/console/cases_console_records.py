@@ -39,8 +39,10 @@ def log_in(page, user):
 
 
 def switch_user(page, user):
+    address = page.url
     button(page, "Log out").click()
     log_in(page, user)
+    page.goto(address)
 
 
 def expect_refusal(page, name, reason):
@@ -249,8 +251,8 @@ def console_pages_backwards_through_tiered_transactional_and_compacted_logs(cont
             producer.produce("transactional", b"v")
         assert producer.flush(60) == 0
         end(60)
-    assert offsets_backwards(node, "transactional", read_committed=True) == [*range(9), *range(20, 29)]
-    assert offsets_backwards(node, "transactional") == [offset for offset in range(39) if offset % 10 != 9]
+    assert offsets_backwards(node, "transactional") == [*range(9), *range(20, 29)]
+    assert offsets_backwards(node, "transactional", read_committed=False) == [offset for offset in range(39) if offset % 10 != 9]
 
 
 @case(full=True)

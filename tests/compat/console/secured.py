@@ -36,5 +36,8 @@ def log_in(page, user):
 
 
 def switch_user(page, user):
+    """Returns to the same page."""
+    address = page.url
     button(page, "Log out").click()
     log_in(page, user)
+    page.goto(address)

@@ -47,7 +47,7 @@ def consume_goes_on_after_records_that_it_cannot_decode(context):
     assert "none is configured" in values_or_reasons(node)[-1]
     registry.close()
     assert "cannot be reached" in values_or_reasons(node, *at)[-1]
-    search = ("consume", "t", "-e", "-g", "g", "--filter", "42")
+    search = ("consume", "t", "-e", "--filter", "42")
     stopped = moldau(node, *search, *at, check=False)
     assert moldau(node, *search, "--schema-registry", registry_of_ints(context).url).stdout == "42\n"
     assert stopped.returncode != 0 and "--filter needs the schema registry" in stopped.stderr, stopped

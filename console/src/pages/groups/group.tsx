@@ -143,8 +143,8 @@ function Rebalances({ id }: { id: string }): VNode {
             rows={rebalances.map((rebalance, index) => ({ ...rebalance, index })).reverse()}
             rowKey={({ index }) => index}
             columns={[
-              { title: "Time", class: "tight", cell: ({ at_ms }) => time(at_ms) },
-              { title: "Epoch", class: "tight", cell: ({ epoch }) => epoch },
+              { title: "Time", class: "tight wraps", cell: ({ at_ms }) => time(at_ms) },
+              { title: "Epoch", class: "tight minor", cell: ({ epoch }) => epoch },
               { title: "Reason", cell: ({ reason }) => <Name text={reason} /> },
             ]}
           />
