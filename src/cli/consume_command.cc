@@ -56,6 +56,10 @@ Result<StartPoint> parse_point(std::string_view option, std::string_view text, W
 
 // ---- how to print
 
+bool is_registry_outage(const registry::Decoding& decoding) {
+  return !decoding && decoding.error().code == ErrorCode::kBrokerNotAvailable;
+}
+
 class RecordPrinter {
  public:
   static Result<RecordPrinter> make(Session& session, const ConsumeOptions& options) {
@@ -84,7 +88,9 @@ class RecordPrinter {
     }
     if (!filter_.is_empty() && !record.contains(filter_)) {
       warn_undecoded(topic, partition, record);  // its text might have matched
-      return true;
+      if (is_registry_outage(record.key) || is_registry_outage(record.value))
+        status_ = fail(ErrorCode::kBrokerNotAvailable, "--filter needs the schema registry");
+      return status_.has_value();
     }
     std::ostream& out = watches_pipe() ? held_ : session_.out;
     if (session_.format == Format::kJson) {
@@ -226,7 +232,7 @@ Status consume(Session& session, const ConsumeOptions& options) {
     return wants_more = print_record(record...);
   };
   while (wants_more && !reader.finished() && flush()) TRY(reader.poll(each, warn));
-  return {};
+  return printer.status();
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ def test_the_example_can_be_repeated_and_copied_to_another_cluster(context, tmp_
     preview = answer(source, "apply", file, "--dry-run")
     assert len(preview) == 15 and "canary" not in str(preview)
     assert answer(source, "apply", file) == preview
-    assert answer(source, "apply", file) == []
+    assert [row["resource"] for row in answer(source, "apply", file)] == (["user shop"] if kind == "kafka" else [])  # it cannot compare passwords
     exported = moldau(source, "export").stdout
     assert "needs password-file" in moldau(target, "apply", "-", input=exported.encode(), check=False).stderr
     (tmp_path / "password").write_text("canary\n")

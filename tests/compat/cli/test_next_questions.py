@@ -2,7 +2,6 @@
 import re
 
 from compat.security.users import PASSWORD, add_sasl_listener
-from harness import ROOT
 from harness.acls import acl, add_users, log_in
 from harness.admin_port import metrics
 from harness.broker import MOLDAU

@@ -94,6 +94,8 @@ def add_check_and_delete_acl(page):
     page.get_by_label("Pattern").select_option("Prefixed")
     page.get_by_label("Read", exact=True).check()
     picture(page, "add-acls")
+    button(page.get_by_role("dialog"), "Add").click()
+    page.get_by_label("Do it anyway").check()  # no topic can have this name
     submit(page, "Add")
     expect(marked_rows(page)).to_contain_text("prefix")
     picture(page, "acls")

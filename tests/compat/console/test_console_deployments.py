@@ -23,7 +23,8 @@ def proxy_to(port, authority):
             if not self.path.startswith(PREFIX + "/"):
                 return self.send_error(404)
             with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", port, timeout=30, context=authority.client())) as node:
-                node.request(self.command, self.path.removeprefix(PREFIX), self.rfile.read(int(self.headers.get("Content-Length", 0))), dict(self.headers))
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                node.request(self.command, self.path.removeprefix(PREFIX), body, dict(self.headers))
                 response = node.getresponse()
                 self.send_response_only(response.status)
                 for name, value in response.getheaders():

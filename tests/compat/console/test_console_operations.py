@@ -11,7 +11,6 @@ from harness.cases import Context
 from harness.cluster import Cluster
 from harness.commands import moldau
 from harness.console import Console
-from harness.coordinators import coordinator
 from harness.topics import append, create_unreplicated
 from harness.waiting import wait_until
 

@@ -125,7 +125,7 @@ def auto_heal_uses_a_new_rack_but_not_a_drained_broker(context):
     wait_for_healing(cluster, state="idle", completed=4)
 
     assert moldau_json(first, "broker decommission 3 --drain-only")["result"] == "drained"
-    assert "auto.heal.excluded.brokers" in moldau(first, "config", "describe", "broker", "default").stdout
+    assert "cordoned.log.dirs" in moldau(first, "config", "describe", "broker", "3").stdout
     cluster.brokers[3].stop()
     assert moldau_json(first, "broker decommission 3")["result"] == "unregistered"
     wait_for_healing(cluster, state="idle", completed=4, cancelled=0)

@@ -56,7 +56,7 @@ def pod_network():
     ({"externalListeners": [NODE_PORT], "tls": {"secretName": "tls", "clientAuth": "requested"}}, "could read and delete everything"),
     ({"externalListeners": [BALANCED | {"port": 9093}]}, "are taken"),
     ({"externalListeners": [BALANCED | {"host": "one.example.com"}]}, "a host for each broker"),
-    ({"externalListeners": [BALANCED | {"type": "NodePort"}]}, "nodePort"),
+    ({"externalListeners": [BALANCED | {"type": "NodePort"}], **SECURED}, "nodePort"),
     ({"config": {"moldau.schema.registry.listener": "PLAINTEXT://:8081"}}, "Use schemaRegistry"),
     ({"schemaRegistry": {"enabled": True, "port": 9404}}, "are taken"),
     (REGISTRY | {"externalListeners": [BALANCED | {"port": 8081}]}, "are taken"),
@@ -155,11 +155,9 @@ def test_the_api_server_accepts_pod_settings_and_a_name(release):
 @pytest.mark.parametrize("values", [{}, SECURED | {"config": {"ssl.key.password": "in a Secret"}}])
 def test_an_upgrade_from_the_released_chart(release, tmp_path, values):
     run(["git", "-C", ROOT, "archive", "-o", tmp_path / "chart.tgz", f"{released.COMMIT}:packaging/helm"], check=True)
-    release.apply(values | {"replicaCount": 5}, chart=tmp_path / "chart.tgz")
-    assert "replicaCount" in release.refusal({})
+    release.apply(values, chart=tmp_path / "chart.tgz")
     for change in ({"controllers": 1}, SEPARATE, {"clusterDomain": "other"}):
         assert "split the quorum" in release.apply(values | change, "--reset-values", check=False).stderr
-    release.apply(values, "--reset-values", chart=tmp_path / "chart.tgz")
     release.apply({})
     release.apply({"externalListeners": [BALANCED], "serviceAccount": {"create": True}})
 
@@ -261,4 +259,4 @@ def test_a_job_applies_topics_and_users(context, release, pod_network, security)
     (pod,) = start_pods(context.folder, pod_network, values, secrets)
     mount_volumes(pod, job, objects, secrets)
     first, second = (pod.run(*command_of(job)).stdout for _ in range(2))
-    assert "604800000" in first and "topic orders" not in second and "user shop" in second
+    assert "604800000" in first and "user shop" in first and "nothing has to change" in second

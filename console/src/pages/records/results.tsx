@@ -12,9 +12,11 @@ import { RecordTable } from "./record_table";
 import { type Direction, useRecords } from "./use_records";
 
 function NoRecords({ query, follow, state }: { query: Query; follow: boolean; state: RecordsState }): VNode {
-  if (state.page?.warnings.length && !state.scanned) return <Empty title="No records could be read" />;
+  const isOpenTransaction = (warning: string): boolean => warning.startsWith("A transaction is open");
+  if (state.page && !state.page.warnings.every(isOpenTransaction) && !state.scanned)
+    return <Empty title="No records could be read" />;
   if (follow) return <Empty title="Waiting for records" />;
-  if (state.warnings.some((warning) => warning.startsWith("A transaction is open")) && !isFiltered(query))
+  if (state.warnings.some(isOpenTransaction) && !isFiltered(query))
     return (
       <Empty title="No committed records here">
         An open transaction hides all later records of its partition. Turn off “Committed only” to see them.
