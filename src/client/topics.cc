@@ -47,14 +47,21 @@ std::vector<TopicInfo> read_topics(const protocol::MetadataResponse& response) {
 }
 
 const PartitionInfo* TopicInfo::partition(int32_t index) const {
+  if (index >= 0 && index < std::ssize(partitions) && partitions[static_cast<size_t>(index)].index == index)
+    return &partitions[static_cast<size_t>(index)];
   const auto at = std::ranges::lower_bound(partitions, index, {}, &PartitionInfo::index);
   return at == partitions.end() || at->index != index ? nullptr : &*at;
 }
 
+const PartitionInfo* PartitionFinder::find(std::string_view topic, int32_t index) {
+  if (last_ == topics_.end() || last_->name != topic)
+    last_ = std::ranges::lower_bound(topics_, topic, {}, &TopicInfo::name);
+  return last_ == topics_.end() || last_->name != topic ? nullptr : last_->partition(index);
+}
+
 const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
                                     int32_t index) {
-  const auto at = std::ranges::lower_bound(topics, topic, {}, &TopicInfo::name);
-  return at == topics.end() || at->name != topic ? nullptr : at->partition(index);
+  return PartitionFinder(topics).find(topic, index);
 }
 
 Result<std::vector<TopicInfo>> all_topics(Cluster& cluster) {
@@ -122,8 +129,11 @@ class OffsetSearch {
  public:
   OffsetSearch(Cluster& cluster, std::span<const OffsetQuery> queries, bool read_committed)
       : cluster_(cluster), queries_(queries), read_committed_(read_committed), found_(queries.size()) {
+    open_.reserve(queries.size());
     for (size_t i = 0; i < queries.size(); ++i)
-      open_.emplace(Key{queries[i].timestamp, queries[i].topic, queries[i].partition}, i);
+      open_.emplace_back(Key{queries[i].timestamp, queries[i].topic, queries[i].partition}, i);
+    if (!std::ranges::is_sorted(open_)) std::ranges::sort(open_);
+    open_.erase(std::ranges::unique(open_, {}, &Open::first).begin(), open_.end());
   }
 
   std::string awaited() const {
@@ -178,6 +188,7 @@ class OffsetSearch {
 
  private:
   using Key = std::tuple<int64_t, std::string_view, int32_t>;
+  using Open = std::pair<Key, size_t>;  // the index of its query
 
   bool passes(ErrorCode error) const {
     return is_retriable(error) && error != ErrorCode::kUnknownTopicOrPartition &&
@@ -210,9 +221,10 @@ class OffsetSearch {
   // A request may name each partition once, hence one for each timestamp and leader.
   std::vector<OffsetAsk> assign(const std::vector<TopicInfo>& topics) {
     std::map<std::pair<int64_t, BrokerId>, OffsetAsk> asks;
+    PartitionFinder finder(topics);
     for (const auto& [key, index] : open_) {
       const auto& [timestamp, name, number] = key;
-      const PartitionInfo* partition = find_partition(topics, name, number);
+      const PartitionInfo* partition = finder.find(name, number);
       ErrorCode& error = found_[index].error;
       error = !partition                 ? ErrorCode::kUnknownTopicOrPartition
               : !partition->has_leader() ? ErrorCode::kLeaderNotAvailable
@@ -234,9 +246,13 @@ class OffsetSearch {
 
   void take(const protocol::ListOffsetsResponse& response, int64_t timestamp) {
     for (const auto& topic : response.topics) {
+      const auto of_topic = std::ranges::equal_range(
+          open_, std::pair(timestamp, std::string_view(topic.name)), {},
+          [](const Open& open) { return std::pair(std::get<0>(open.first), std::get<1>(open.first)); });
+      const auto number_of = [](const Open& open) { return std::get<2>(open.first); };
       for (const auto& partition : topic.partitions) {
-        const auto at = open_.find(Key{timestamp, topic.name, partition.partition_index});
-        if (at == open_.end()) continue;
+        const auto at = std::ranges::lower_bound(of_topic, partition.partition_index, {}, number_of);
+        if (at == of_topic.end() || number_of(*at) != partition.partition_index) continue;
         found_[at->second] = {static_cast<ErrorCode>(partition.error_code), partition.offset,
                               partition.timestamp, partition.leader_epoch};
       }
@@ -248,7 +264,7 @@ class OffsetSearch {
   const bool read_committed_;
   bool awaits_elections_ = false;
   std::vector<FoundOffset> found_;
-  std::map<Key, size_t> open_;  // indexes of queries
+  std::vector<Open> open_;  // sorted
 };
 
 }  // namespace

@@ -32,6 +32,17 @@ struct TopicInfo {
   const PartitionInfo* partition(int32_t index) const;
 };
 
+// find_partition() for many partitions: consecutive ones of a topic need no search.
+class PartitionFinder {
+ public:
+  explicit PartitionFinder(std::span<const TopicInfo> topics) : topics_(topics), last_(topics.end()) {}
+  const PartitionInfo* find(std::string_view topic, int32_t index);
+
+ private:
+  std::span<const TopicInfo> topics_;
+  std::span<const TopicInfo>::iterator last_;
+};
+
 // `topics` is sorted by name. Null: there is no such partition.
 const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
                                     int32_t index);

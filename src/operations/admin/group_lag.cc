@@ -71,29 +71,44 @@ void add_partitions_of_whole_topics(GroupLags& group, const std::vector<TopicInf
   std::ranges::inplace_merge(group.partitions, group.partitions.begin() + known, {}, &PartitionLag::name);
 }
 
-Status read_bounds(BrokerRequests& brokers, std::span<GroupLags* const> groups,
-                   const std::vector<TopicInfo>& topics, const LagWarner& warn) {
+// Sets `bound` of each partition. Asks once for those that several groups read.
+Status read_bound(BrokerRequests& brokers, std::span<PartitionLag* const> partitions,
+                  const std::vector<TopicInfo>& topics, int64_t which,
+                  std::optional<int64_t> PartitionLag::*bound) {
   absl::flat_hash_map<const PartitionInfo*, size_t> places;
+  places.reserve(partitions.size());
   std::vector<std::pair<PartitionLag*, size_t>> asked;
   std::vector<OffsetQuery> queries;
-  for (GroupLags* group : groups) {
-    for (PartitionLag& partition : group->partitions) {
-      const auto& [topic, index] = partition.name;
-      const PartitionInfo* info = find_partition(topics, topic, index);
-      if (!info) continue;
-      if (!info->has_leader()) warn("Some partitions have no leader, so their lag is missing.");
-      const auto [place, is_new] = places.try_emplace(info, queries.size());
-      if (is_new) queries.insert(queries.end(), {{topic, index, kEarliest}, {topic, index, kLatest}});
-      asked.emplace_back(&partition, place->second);
-    }
+  PartitionFinder finder(topics);
+  for (PartitionLag* partition : partitions) {
+    const auto& [topic, index] = partition->name;
+    const PartitionInfo* info = finder.find(topic, index);
+    if (!info) continue;
+    const auto [place, is_new] = places.try_emplace(info, queries.size());
+    if (is_new) queries.push_back({topic, index, which});
+    asked.emplace_back(partition, place->second);
   }
   TRY_ASSIGN(const auto found,
              find_offsets_once(brokers.cluster(), queries, brokers.unresponsive(), &topics));
-  for (const auto& [partition, place] : asked) {
-    partition->start = found[place].known();
-    partition->end = found[place + 1].known();
-  }
+  for (const auto& [partition, place] : asked) partition->*bound = found[place].known();
   return {};
+}
+
+// The log's start matters only where a group is behind.
+Status read_bounds(BrokerRequests& brokers, std::span<GroupLags* const> groups,
+                   const std::vector<TopicInfo>& topics, const LagWarner& warn) {
+  std::vector<PartitionLag*> partitions;
+  for (GroupLags* group : groups)
+    for (PartitionLag& partition : group->partitions) partitions.push_back(&partition);
+  TRY(read_bound(brokers, partitions, topics, kLatest, &PartitionLag::end));
+  const auto lacks_leader = [&](const PartitionLag* p) {
+    const PartitionInfo* info = p->end ? nullptr : find_partition(topics, p->name.topic, p->name.partition);
+    return info && !info->has_leader();
+  };
+  if (std::ranges::any_of(partitions, lacks_leader))
+    warn("Some partitions have no leader, so their lag is missing.");
+  std::erase_if(partitions, [](const PartitionLag* p) { return p->end <= p->offset.value_or(0); });
+  return read_bound(brokers, partitions, topics, kEarliest, &PartitionLag::start);
 }
 
 // By group, for the share groups with a partition that has no start offset yet.
@@ -146,9 +161,11 @@ GroupLags::GroupLags(const GroupInfo& info, const GroupOffsets& offsets)
 
 void read_lags(BrokerRequests& brokers, std::span<GroupLags* const> groups, const LagWarner& warn) {
   std::set<std::string> names;
+  const std::string* last = nullptr;
   for (const GroupLags* group : groups) {
     for (const PartitionLag& partition : group->partitions) {
-      names.insert(partition.name.topic);
+      if (const std::string& topic = partition.name.topic; !last || *last != topic)
+        last = &*names.insert(topic).first;
       if (partition.is_unreadable) warn("Some share partitions are not available, so their lag is missing.");
     }
   }

@@ -20,8 +20,9 @@ struct PartitionLag {
   std::optional<int64_t> offset;                 // the committed one, or a share group's start offset
   std::optional<int64_t> lag;                    // unknown also beyond the end
   std::optional<int64_t> age_ms = std::nullopt;  // of the first unread record; 0 if there is none
-  std::optional<int64_t> start = std::nullopt, end = std::nullopt;  // of the log
-  bool is_unreadable = false;  // the coordinator could not read the offset
+  std::optional<int64_t> start = std::nullopt,
+                         end = std::nullopt;  // of the log; the start only if the group is behind
+  bool is_unreadable = false;                 // the coordinator could not read the offset
 
   // Records that were deleted before they were read.
   int64_t missed() const { return offset && start > offset ? *start - *offset : 0; }

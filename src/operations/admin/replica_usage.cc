@@ -20,36 +20,63 @@ void add_usage(ReplicaUsage& usage, int32_t broker, const protocol::DescribeLogD
     for (const auto& topic : dir.topics) {
       auto& replicas = usage.replicas[std::string(topic.name)];
       for (const auto& p : topic.partitions)
-        if (!p.is_future_key) replicas[{p.partition_index, broker}] = p;
+        if (!p.is_future_key) replicas.emplace_back(std::pair(p.partition_index, broker), p);
     }
   }
+}
+
+using Entry = ReplicaUsage::OfTopic::value_type;
+
+std::span<const Entry> replicas_of(const ReplicaUsage& usage, const std::string& topic) {
+  const auto found = usage.replicas.find(topic);
+  return found == usage.replicas.end() ? std::span<const Entry>() : found->second;
+}
+
+const ReplicaUsage::Replica* find_replica(std::span<const Entry> replicas, int32_t partition,
+                                          int32_t broker) {
+  const std::pair key(partition, broker);
+  const auto at = std::ranges::lower_bound(replicas, key, {}, &Entry::first);
+  return at == replicas.end() || at->first != key ? nullptr : &at->second;
+}
+
+std::optional<int64_t> largest_in_sync(std::span<const Entry> replicas, const PartitionInfo& partition) {
+  std::optional<int64_t> size;
+  for (const int32_t broker : partition.isr)
+    if (const auto* replica = find_replica(replicas, partition.index, broker))
+      size = std::max(size.value_or(0), replica->partition_size);
+  return size;
 }
 
 }  // namespace
 
 const ReplicaUsage::Replica* ReplicaUsage::find(const std::string& topic, int32_t partition,
                                                 int32_t broker) const {
-  const auto of_topic = replicas.find(topic);
-  if (of_topic == replicas.end()) return nullptr;
-  const auto at = of_topic->second.find({partition, broker});
-  return at == of_topic->second.end() ? nullptr : &at->second;
+  return find_replica(replicas_of(*this, topic), partition, broker);
 }
 
 std::optional<int64_t> ReplicaUsage::size_of(const std::string& topic, const PartitionInfo& partition) const {
-  std::optional<int64_t> size;
-  for (const int32_t broker : partition.isr)
-    if (const Replica* replica = find(topic, partition.index, broker))
-      size = std::max(size.value_or(0), replica->partition_size);
-  return size;
+  return largest_in_sync(replicas_of(*this, topic), partition);
+}
+
+std::optional<int64_t> ReplicaUsage::size_of(const TopicInfo& topic) const {
+  const auto of_topic = replicas_of(*this, topic.name);
+  int64_t total = 0;
+  for (const PartitionInfo& partition : topic.partitions) {
+    const auto size = largest_in_sync(of_topic, partition);
+    if (!size) return std::nullopt;
+    total += *size;
+  }
+  return total;
 }
 
 std::optional<int64_t> ReplicaUsage::sum(const std::string& topic, std::span<const PartitionInfo> partitions,
                                          int64_t Replica::*field) const {
+  const auto of_topic = replicas_of(*this, topic);
   int64_t total = 0;
   for (const PartitionInfo& partition : partitions) {
     for (const int32_t broker : partition.replicas) {
       if (broker < 0) continue;
-      const Replica* replica = find(topic, partition.index, broker);
+      const Replica* replica = find_replica(of_topic, partition.index, broker);
       if (!replica || replica->*field < 0) return std::nullopt;
       total += replica->*field;
     }
@@ -73,6 +100,9 @@ ReplicaUsage read_replica_usage(Cluster& cluster, Duration limit,
       usage.failures[broker] = {replies[i].error().code,
                                 fmt::format("broker {}: {}", broker, replies[i].error().message)};
   }
+  for (auto& entry : usage.replicas)
+    if (!std::ranges::is_sorted(entry.second, {}, &Entry::first))
+      std::ranges::sort(entry.second, {}, &Entry::first);
   return usage;
 }
 

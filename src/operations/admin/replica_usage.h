@@ -16,12 +16,14 @@ struct ReplicaUsage {
   const Replica* find(const std::string& topic, int32_t partition, int32_t broker) const;
   // Of the largest replica. Unknown unless one that is in sync has reported.
   std::optional<int64_t> size_of(const std::string& topic, const PartitionInfo& partition) const;
+  std::optional<int64_t> size_of(const TopicInfo& topic) const;  // the sum of those
   // Over all replicas but placeholders. Unknown unless each has reported the field.
   std::optional<int64_t> sum(const std::string& topic, std::span<const PartitionInfo> partitions,
                              int64_t Replica::*field) const;
 
-  absl::flat_hash_map<std::string, absl::flat_hash_map<std::pair<int32_t, int32_t>, Replica>>
-      replicas;                                // by topic, then partition and broker
+  using OfTopic =
+      std::vector<std::pair<std::pair<int32_t, int32_t>, Replica>>;  // sorted by partition and broker
+  absl::flat_hash_map<std::string, OfTopic> replicas;
   std::map<int32_t, std::vector<Disk>> disks;  // by broker: those that take new replicas
   std::map<int32_t, Error> failures;           // by broker
 };

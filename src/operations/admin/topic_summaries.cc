@@ -24,7 +24,7 @@ TopicSummaries summarize_topics(Cluster& cluster, const std::vector<TopicInfo>& 
     TopicSummary summary{topic.internal || is_system_topic(topic.name),
                          static_cast<int64_t>(factors.at(topic.name))};
     if (wait_for_sizes) {
-      summary.size = 0;
+      summary.size = usage.size_of(topic);
       summary.size_of_all_replicas =
           usage.sum(topic.name, topic.partitions, &ReplicaUsage::Replica::partition_size);
     }
@@ -34,9 +34,6 @@ TopicSummaries summarize_topics(Cluster& cluster, const std::vector<TopicInfo>& 
       summary.offline += partition.has_leader() ? 0 : 1;
       if (partition.has_leader() && std::ssize(partition.isr) + placeholders < std::ssize(partition.replicas))
         ++summary.lagging;
-      if (!summary.size) continue;
-      const auto size = usage.size_of(topic.name, partition);
-      summary.size = size ? std::optional(*summary.size + *size) : std::nullopt;
     }
     all.topics.push_back(summary);
   }

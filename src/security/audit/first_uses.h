@@ -19,6 +19,7 @@ class FirstUses {
     if (number > number_ || keys_.size() >= kMaxKeys) keys_.clear(), number_ = number;
     return keys_.insert(key).second;
   }
+  Instant end_of_interval(Instant now) const { return now - now.time_since_epoch() % interval_ + interval_; }
 
  private:
   Duration interval_;
