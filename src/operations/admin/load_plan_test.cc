@@ -9,7 +9,9 @@ TEST(LoadSamples, TheTrafficOfAFormerLeaderCounts) {
   LoadSamples samples;
   samples.seconds = 10;
   for (const auto& [broker, bytes] : {std::pair(1, 700), std::pair(2, 300), std::pair(3, 0)}) {
-    auto &before = samples.before.replicas["t"][{0, broker}], &now = samples.now.replicas["t"][{0, broker}];
+    const ReplicaUsage::OfTopic::value_type replica{{0, broker}, {}};
+    auto& before = samples.before.replicas["t"].emplace_back(replica).second;
+    auto& now = samples.now.replicas["t"].emplace_back(replica).second;
     before.produced_bytes = before.consumed_bytes = 0;
     now.produced_bytes = now.consumed_bytes = bytes;
   }
