@@ -4,6 +4,9 @@
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
+#include <optional>
+#include <utility>
+
 #include "base/ascii.h"
 #include "base/text_decoder.h"
 #include "config/value.h"
@@ -33,6 +36,7 @@ Result<std::map<TopicPartitionName, int64_t>> parse_offsets_file(std::string_vie
   const std::vector<std::string> lines =
       absl::StrSplit(absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}}), '\n');
   std::map<TopicPartitionName, int64_t> offsets;
+  std::optional<bool> has_groups;
   for (size_t i = 0; i < lines.size(); ++i) {
     std::string_view rest = config::trim(lines[i]);
     if (rest.find_first_not_of(",;") == std::string_view::npos) continue;
@@ -45,6 +49,10 @@ Result<std::map<TopicPartitionName, int64_t>> parse_offsets_file(std::string_vie
       return invalid_request(fmt::format(
           "line {} must be TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET, with whole numbers from 0",
           i + 1));
+    // Or a separator of thousands would turn the topic into another group's id.
+    if (std::exchange(has_groups, !rest.empty()) == rest.empty())
+      return invalid_request(
+          fmt::format("line {} has another number of fields than the lines before it", i + 1));
     if (!rest.empty() && csv_content(rest) != group) continue;
     if (offsets.try_emplace({topic, static_cast<int32_t>(partition)}, offset).first->second != offset)
       return invalid_request(fmt::format("line {} gives {}-{} a second offset", i + 1, topic, partition));

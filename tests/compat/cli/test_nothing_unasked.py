@@ -166,8 +166,9 @@ def test_a_replay_skips_nothing_unasked_and_a_file_undoes_it(node, tmp_path):
         file.write_text(text)
         moldau_json(node, f"group reset-offsets g --from-file {file} --execute")
         assert offsets(node, "g") == [1]
-    file.write_text("t,0,5\nt,0,1.2E+3\n")
-    assert "line 2" in moldau_json(node, f"group reset-offsets g --from-file {file} --execute", code=2) and offsets(node, "g") == [1]
+    for number in "1.2E+3", "1,200":
+        file.write_text(f"t,0,5\nt,0,{number}\n")
+        assert "line 2" in moldau_json(node, f"group reset-offsets g --from-file {file} --execute", code=2) and offsets(node, "g") == [1]
 
 
 def test_consume_ends_before_a_time_or_an_offset_and_searches_decoded_text(node):
