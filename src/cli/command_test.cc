@@ -61,7 +61,10 @@ class Commands : public ::testing::Test {
         .interactive = interactive_,
         .select_context = [this](const std::string&) { return context_; },
         .catch_stop_signals =
-            [this] { return [this] { return client_->runtime().clock().now() >= stop_at_; }; }};
+            [this] { return [this] { return client_->runtime().clock().now() >= stop_at_; }; },
+        .resolve_providers = [](const config::Properties& given) -> Result<config::Properties> {
+          return given;
+        }};
     const int code = run_client_command(*command, args, surroundings);
     return {code, out.str(), err.str()};
   }
@@ -286,7 +289,7 @@ TEST_F(Commands, ConsumeStartsAtAnAge) {
 
 TEST_F(Commands, ConsumePrintsByAFormatString) {
   using namespace std::string_literals;
-  done("topic create t");
+  done("topic create t --config retention.ms=-1");
   done("produce t --input json",
        R"({"value":"abc","timestamp":7,"headers":[{"key":"a","value":"b"},{"key":"c"}]})");
   EXPECT_EQ(done(R"(consume t -e -f %t/%p/%o@%T\t%k|%K|%s|%S|%h|%R%%\x41\\\n)").out,
@@ -339,7 +342,7 @@ TEST_F(Commands, AStopSignalEndsTheWaitForARebalance) {
   EXPECT_TRUE(done("group describe g --format json").out.contains(R"("members":[])"));
 }
 
-TEST_F(Commands, DeletingAnInternalTopicAsksOnlyAtATerminal) {
+TEST_F(Commands, DeletingAnInternalTopicNeedsConsent) {
   const auto create_offsets_topic = [this] {
     done("group reset-offsets g --topic t --to-earliest --execute");
   };
@@ -347,14 +350,13 @@ TEST_F(Commands, DeletingAnInternalTopicAsksOnlyAtATerminal) {
   create_offsets_topic();
   interactive_ = true;
   for (const char* reply : {"", "\n", "no\n"})
-    refused("topic delete t __consumer_offsets", 1, "no topic was deleted", reply);
+    refused("topic delete t __consumer_offsets", 1, "nothing was changed", reply);
   done("topic describe t __consumer_offsets");
-  refused("topic delete __consumer_offsets", 0, "Delete it? [y/N]", "Y\n");
-  create_offsets_topic();
-  done("topic delete __consumer_offsets --yes");
+  refused("topic delete __consumer_offsets", 0, "Go on? [y/N]", "Y\n");
   create_offsets_topic();
   interactive_ = false;
-  refused("topic delete __consumer_offsets", 0, "is an internal topic");
+  refused("topic delete __consumer_offsets", 1, "Add --yes");
+  refused("topic delete __consumer_offsets --yes", 0, "is an internal topic");
   EXPECT_FALSE(done("topic list").out.contains("__consumer_offsets"));
 }
 
@@ -440,8 +442,7 @@ TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
             "     7  0 -> 1    0 -> 1             0 B\n\n"
             "The plan copies 1 replica(s), 0 B, and changes 1 preferred leader(s).\n");
   const Outcome some = run("reassign start --file plan --format json");
-  EXPECT_EQ(some.out, R"([{"topic":"t","partition":0,"target":[1]}])"
-                      "\n");
+  EXPECT_EQ(some.out, "");  // a plan is checked whole
   EXPECT_EQ(some.code, 1);
   EXPECT_NE(some.err.find("t-1: INVALID_REPLICA_ASSIGNMENT"), std::string::npos) << some.err;
   refused("reassign start --file other", 2, "other: there is none");

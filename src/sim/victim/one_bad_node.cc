@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/endian.h"
@@ -17,6 +18,8 @@ namespace {
 
 using namespace std::chrono_literals;
 using Node = ClusterWorld::Node;
+
+constexpr const char* kTwoOthersDown = "victim: two other brokers are down after its directory was absent";
 
 // Runs the world, and starts the nodes that are down every 200 ms.
 bool run_with_restarts(ClusterWorld& cluster, Duration limit, const std::function<bool()>& holds) {
@@ -51,6 +54,13 @@ void make_victim_lead(ClusterWorld& cluster) {
   for (Node& node : cluster.nodes()) {
     if (&node == &victim || (!victim.is_broker && !node.is_controller) || dice.chance(20)) continue;
     for (Node& each : cluster.nodes()) cluster.ill(each, 5s);
+    const auto is_also_down = [&](const Node& other) {
+      return &other != &node && &other != &victim && other.is_broker &&
+             !cluster.invariants().image()->is_active(BrokerId(other.id));
+    };
+    if (cluster.rare().counts().contains("victim: a directory is absent") &&
+        std::ranges::any_of(cluster.nodes(), is_also_down))
+      cluster.rare().met(kTwoOthersDown);
     cluster.stop_cleanly(node);
     if (dice.chance(70)) run_with_restarts(cluster, 2s, is_settled);
   }
@@ -154,6 +164,14 @@ bool has_met_forgetful_voter(ClusterWorld& cluster) {
       !text.contains("refusing to follow controller"))
     return false;
   allow(cluster.rare(), Allowance::kForgetfulVoter);
+  return true;
+}
+
+bool has_met_hidden_log(ClusterWorld& cluster) {
+  if (cluster.report().clean() || !cluster.rare().counts().contains(kTwoOthersDown)) return false;
+  const auto& [invariant, text] = cluster.report().violations().front();
+  if (invariant != "liveness" || !text.contains("(leader -1, ISR []")) return false;
+  allow(cluster.rare(), Allowance::kHiddenLog);
   return true;
 }
 

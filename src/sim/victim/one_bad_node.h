@@ -19,4 +19,7 @@ void check_one_bad_node(ClusterWorld& cluster, ClientWorld& clients, const Recor
 // The run has ended because the victim, a voter, has helped to elect a log without metadata that it had acknowledged.
 bool has_met_forgetful_voter(ClusterWorld& cluster);
 
+// The run has ended with a partition offline, after the victim had run without its disk while two other brokers were down.
+bool has_met_hidden_log(ClusterWorld& cluster);
+
 }  // namespace moldau::sim

@@ -544,7 +544,8 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
   result.trace_hash = cluster_.world().trace().hash();
   result.events = cluster_.world().trace().events();
   result.virtual_seconds = static_cast<double>(cluster_.world().now().time_since_epoch().count()) / 1e9;
-  if (!has_met_forgetful_voter(cluster_)) result.violations = cluster_.report().violations();
+  if (!has_met_forgetful_voter(cluster_) && !has_met_hidden_log(cluster_))
+    result.violations = cluster_.report().violations();
   result.rare = cluster_.rare().counts();
   result.plan = plan().text();
   return result;
