@@ -1,6 +1,8 @@
 #include "replication/driver/log_dir_reader.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -20,6 +22,22 @@ int64_t bytes_freed_by_trim(const Partition& partition, const ports::PlannedTrim
   for (size_t i = 1; i < segments.size() && segments[i].base <= trim->second; ++i)
     bytes += segments[i - 1].size;
   return bytes;
+}
+
+// The partitions of a topic come in runs, so few names are compared.
+void sort_by_name(std::vector<ports::LogDirPartition>& partitions) {
+  std::map<std::string, std::vector<ports::LogDirPartition>> topics;
+  auto topic = topics.end();
+  for (ports::LogDirPartition& partition : partitions) {
+    if (topic == topics.end() || topic->first != partition.topic)
+      topic = topics.try_emplace(partition.topic).first;
+    topic->second.push_back(std::move(partition));
+  }
+  partitions.clear();
+  for (auto& [name, own] : topics) {
+    std::ranges::sort(own, {}, &ports::LogDirPartition::partition);
+    std::ranges::move(own, std::back_inserter(partitions));
+  }
 }
 
 }  // namespace
@@ -137,9 +155,7 @@ size_t LogDirReader::position_of(size_t root) const {
 }
 
 void LogDirReader::measure(const std::shared_ptr<Reading>& reading) {
-  for (ports::LogDir& dir : reading->dirs)
-    std::ranges::sort(dir.partitions, {},
-                      [](const ports::LogDirPartition& p) { return std::tie(p.topic, p.partition); });
+  for (ports::LogDir& dir : reading->dirs) sort_by_name(dir.partitions);
   const auto finish_one = [reading] {
     if (--reading->left == 0) reading->finish();
   };

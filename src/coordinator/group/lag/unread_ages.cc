@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "io/lifetime.h"
+#include "record/batch_walk.h"
 
 namespace moldau {
 namespace {
@@ -17,6 +18,15 @@ constexpr size_t kMaxRemoteRecords = 50'000;
 constexpr int32_t kFirstReadBytes = 2 << 10;
 constexpr int32_t kMaxReadBytes = 1 << 20;
 constexpr Duration kRereadAfter = std::chrono::milliseconds(20);
+
+// A few bytes in memory cost less than the way to another thread.
+bool is_quick_to_scan(const ports::FetchOutcome& outcome) {
+  if (outcome.copy.empty() || outcome.records.length > kFirstReadBytes) return false;
+  BatchWalk walk(Bytes(outcome.copy).first(static_cast<size_t>(outcome.records.length)), CrcCheck::kTrust);
+  for (NextBatch batch = walk.next(); batch.whole(); batch = walk.next())
+    if (batch.what == BatchFound::kOldMagic || batch.header().codec() != Codec::kNone) return false;
+  return true;
+}
 
 // Waits for the disk if the records have left the page cache.
 std::optional<UnreadScan> scan_fetched(ports::FetchOutcome outcome, std::span<const Offset> offsets) {
@@ -160,20 +170,22 @@ class UnreadAges::Lookup {
     std::vector<Offset> offsets;
     for (const size_t index : walk.open.first(std::min(walk.open.size(), kOffsetsPerScan)))
       offsets.push_back(std::max(positions_[index].offset, walk.next));
-    const size_t count = offsets.size();
-    owner_.runtime_.pool().call(
-        owner_.lane_,
-        [outcome = std::move(outcome), offsets = std::move(offsets)]() mutable {
-          return scan_fetched(std::move(outcome), offsets);
-        },
-        lifetime_.guard([this, &walk, count](const std::optional<UnreadScan>& scanned) {
+    auto take =
+        lifetime_.guard([this, &walk, count = offsets.size()](const std::optional<UnreadScan>& scanned) {
           if (!scanned) return end_walk();
           for (const UnreadRecord& record : scanned->found) resolve(walk, record);
           if (scanned->found.size() < count) walk.next = std::max(walk.next, scanned->next);
           walk.read_bytes =
               scanned->found.empty() ? std::min(walk.read_bytes * 8, kMaxReadBytes) : kFirstReadBytes;
           continue_walk(walk);
-        }));
+        });
+    if (is_quick_to_scan(outcome)) return take(scan_fetched(std::move(outcome), offsets));
+    owner_.runtime_.pool().call(
+        owner_.lane_,
+        [outcome = std::move(outcome), offsets = std::move(offsets)]() mutable {
+          return scan_fetched(std::move(outcome), offsets);
+        },
+        std::move(take));
   }
 
   // `record` is the one of the walk's first open position.
