@@ -174,7 +174,7 @@ OWN_KEYS = {
     "[healing](../operate/healing.md)": ["auto.heal.*"],
     "[quorum acknowledgements](../features/quorum-acks.md)": ["quorum.*"],
     "[topic creation while brokers are missing](../features/under-replicated-topics.md)": ["enable.under.replicated.topic.creation"],
-    "[failures and recovery](../concepts/failures.md)": ["broker.*.detection.enable", "log.cleanup.paused"],
+    "[failures and recovery](../concepts/failures.md)": ["broker.*.detection.enable", "broker.stall.threshold.ms", "log.cleanup.paused"],
     "the choice of leaders": ["leader.demoted.brokers", "unclean.recovery.timeout.ms"],
     "[damaged files](../runbooks/damaged-log.md)": ["log.scrub.*", "remote.skipped.offsets"],
     "[queues](../features/queues.md)": ["*share.delivery.backoff.*"],

@@ -10,8 +10,13 @@
 
 namespace moldau::io {
 
-StallWatch::StallWatch(Lane& control, std::function<void(Task)> post_now, Logger& logger, size_t lanes)
-    : control_(control), post_now_(std::move(post_now)), logger_(logger), lanes_(lanes) {}
+StallWatch::StallWatch(Lane& control, Lane& admin, std::function<void(Task)> post_now, Logger& logger,
+                       size_t lanes)
+    : control_(control),
+      post_now_(std::move(post_now)),
+      logger_(logger),
+      lanes_(lanes),
+      lost_time_({control, admin, lanes, [this](size_t lane) { return lanes_[lane].calls.load(); }}) {}
 
 // All atomic operations are sequentially consistent. Either this sees `checking_` cleared, or check() sees the call.
 void StallWatch::enter(size_t lane, const std::string& path) {

@@ -16,16 +16,17 @@
 
 #include "io/lane.h"
 #include "io/logger.h"
+#include "io/lost_time_watch.h"
 
 namespace moldau::io {
 
 class StallWatch {
  public:
   static constexpr Duration kStalledAfter = std::chrono::seconds(1);
-  static constexpr Duration kCheckInterval = std::chrono::milliseconds(500);
+  static constexpr Duration kCheckInterval = std::chrono::milliseconds(250);
 
   // `post_now` posts to `control` without batching, because the caller may be about to block.
-  StallWatch(Lane& control, std::function<void(Task)> post_now, Logger& logger, size_t lanes);
+  StallWatch(Lane& control, Lane& admin, std::function<void(Task)> post_now, Logger& logger, size_t lanes);
 
   // Around a file call of lane `lane`. `path` lives until leave(). Calls do not nest.
   void enter(size_t lane, const std::string& path);
@@ -34,8 +35,10 @@ class StallWatch {
   // The log lines name the one of these that contains the file.
   void set_directories(std::vector<std::string> directories) { directories_ = std::move(directories); }
   size_t lanes() const { return lanes_.size(); }
+  bool sees_calls() const { return checking_; }  // lately
   bool is_stalled(size_t lane) const { return lanes_[lane].stalled; }
   int64_t stalls(size_t lane) const { return lanes_[lane].stalls; }  // since the start
+  LostTimeWatch& lost_time() { return lost_time_; }  // finds the stalls that are too short for this class
 
   // For a wait that a stalled lane must not prolong. `done` runs once: when the result is called, or as soon as the lane is
   // stalled, but not before this returns. Call the result on the control lane.
@@ -72,6 +75,7 @@ class StallWatch {
   std::vector<std::string> directories_;
   std::function<void()> hang_up_ = [] {};
   Timer timer_;
+  LostTimeWatch lost_time_;
 };
 
 }  // namespace moldau::io

@@ -45,6 +45,10 @@ std::string text_of(std::string_view key, const config::BrokerValues& values) {
   return config::broker_value(*config::find_broker_key(key), values).value_or("");
 }
 
+Duration stall_threshold(const config::BrokerValues& values) {
+  return from_ms(config::parse_integer(text_of("broker.stall.threshold.ms", values)).value_or(0));
+}
+
 LogCleanerOptions cleaner_options(const config::BrokerValues& values) {
   if (!config::parse_boolean(text_of("log.cleaner.enable", values)).value_or(true)) return {.threads = 0};
   const auto integer = [&](std::string_view key) {
@@ -363,6 +367,11 @@ void BrokerSide::build_lifecycle() {
     compare_clocks(*partitions_, response);
     cut_off_->on_heartbeat(response);
   });
+  slowness_ =
+      std::make_unique<SlownessReports>(runtime_, *partitions_, replication_->silent_leaders(), [this] {
+        if (ready_) lifecycle_->heartbeat_soon();
+      });
+  slowness_->set_threshold(stall_threshold({options_.given}));
   drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
   reports_ = std::make_unique<DirectoryReports>(runtime_, parts_.controller, options_.node_id,
                                                 [this] { return lifecycle_->epoch(); });
@@ -382,6 +391,8 @@ void BrokerSide::report_node(protocol::BrokerHeartbeatRequest& heartbeat) {
   if (controller && runs_moldau(controller->features)) {
     heartbeat.disks = disks_->usage();
     heartbeat.stalled_ms = to_ms(parts_.disks.stalls().longest());
+    heartbeat.stall_holds_requests = heartbeat.stalled_ms > 0 && parts_.disks.stalls().holds_requests();
+    slowness_->add_to(heartbeat);
     auto silent = replication_->silent_leaders().overdue(home_.clock().now());
     if (options_.boolean("broker.degradation.detection.enable")) silent.merge(links_.review());
     for (const auto& [leader, late] : silent) heartbeat.silent_leaders.push_back({leader.value, to_ms(late)});
@@ -487,6 +498,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   if (std::ranges::any_of(change.delta->configs, bears_on_brokers)) {
     const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
     cleaner_->set_options(cleaner_options(values));
+    slowness_->set_threshold(stall_threshold(values));
     if (cordon_directories(values)) lifecycle_->heartbeat_soon();
     assignment_->moves().set_options(move_options(values, options_.log_dirs.size()));
     const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));

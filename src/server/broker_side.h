@@ -36,6 +36,7 @@
 #include "replication/synced/synced_topics.h"
 #include "server/applied_metadata.h"
 #include "server/disks/broker_disks.h"
+#include "server/disks/slowness_reports.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
 #include "server/tier/tier_side.h"
@@ -135,6 +136,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<TierSide> tier_;
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<CutOffWatch> cut_off_;
+  std::unique_ptr<SlownessReports> slowness_;
   std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<SyncedTopics> synced_;
   std::unique_ptr<Assignment> assignment_;

@@ -148,7 +148,8 @@ SimRuntime::SimRuntime(SimRuntimeParts parts, uint64_t seed, uint64_t incarnatio
   if (isolation.tier_lane)
     lanes_.push_back(std::make_unique<SimLane>(*this, static_cast<int>(lanes_.size())));
   stall_watch_ = std::make_unique<io::StallWatch>(
-      control, [&control](io::Task task) { control.post(std::move(task)); }, logger(), lane_pointers_.size());
+      control, isolation.admin_lane ? *lanes_[lane_pointers_.size() + 1] : control,
+      [&control](io::Task task) { control.post(std::move(task)); }, logger(), lane_pointers_.size());
   stall_watch_->set_hang_up([this] { network().hang_up(host_); });
 }
 

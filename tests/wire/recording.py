@@ -24,7 +24,7 @@ TOKEN_TIMES = ("issue_timestamp", "expiry_timestamp", "max_timestamp")
 HOUR_MS = 3_600_000
 # Configuration keys that Apache Kafka doesn't have.
 OURS = {"log.scrub.bytes.per.second", "log.scrub.enable", "log.scrub.interval.ms",
-        "broker.crash.detection.enable", "broker.degradation.detection.enable",
+        "broker.crash.detection.enable", "broker.degradation.detection.enable", "broker.stall.threshold.ms",
         "enable.under.replicated.topic.creation", "moldau.admin.listener", "moldau.console.token", "moldau.defaults", "moldau.mirror.version",
         "quorum.acks.version", "telemetry.enable", "telemetry.max.series", "unclean.recovery.timeout.ms"}
 # Kafka builds these from hash maps: their order says nothing.

@@ -210,6 +210,7 @@ void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& hea
                     degraded_.is_missed(id) && derived_.index().leads_alone(replay_.image(), id));
   const DegradedBrokers::Verdict* verdict = degraded_.find(id);
   if (verdict) reached<"a broker is degraded">();
+  if (verdict && verdict->is_slow) reached<"a broker is slow">();
   if (changed)
     warn(fmt::format("broker {} is {}", id.value,
                      verdict ? "degraded: " + verdict->cause : "no longer degraded"));

@@ -102,13 +102,14 @@ bool is_left_out(const ControllerView& view, const TopicImage& topic, PartitionI
   if (!view.degraded ||
       (!view.is_degraded(replica) && !is_too_full_to_follow(view, topic, partition, replica)))
     return false;
-  // A second copy is worth the risk of a relapse.
-  const bool works_again = view.is_degraded(replica) && view.degraded->find(replica)->works_again &&
-                           !is_too_full_to_follow(view, topic, partition, replica);
+  // A second copy is worth the risk of a relapse, and a slow copy is better than none.
+  const DegradedBrokers::Verdict* verdict = view.degraded->find(replica);
+  const bool can_follow = verdict && (verdict->works_again || verdict->is_slow) &&
+                          !is_too_full_to_follow(view, topic, partition, replica);
   const int64_t needed =
       std::max<int64_t>(effective_min_isr(view.image, topic, partition, view.options), partition.slack + 1);
   return count_sound(view, {topic.id, index}, partition, replica) >=
-         std::max<int64_t>(needed, works_again ? 2 : 1);
+         std::max<int64_t>(needed, can_follow ? 2 : 1);
 }
 
 bool is_passed_over(const ControllerView& view, const TopicPartition& which,

@@ -28,13 +28,16 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   broker.stalled_ms = heartbeat.stalled_ms;
   if (heartbeat.stalled_ms > 0) broker.stalled_at = now;
   if (broker.stalled_at < now - 2 * deadline) broker.stalled_at.reset();
+  stalls_.add(heartbeat, now);
 
   std::string cause;
-  if (heartbeat.stalled_ms >= to_ms(deadline)) {
+  if (heartbeat.stalled_ms >= to_ms(disk_deadline(heartbeat.stall_holds_requests))) {
     cause = fmt::format("its disk has not responded for {} s", heartbeat.stalled_ms / 1000);
   } else if (was_degraded || latest_verdict_ <= now - 2 * deadline) {
     cause = broken_link(id, now);
   }
+  const bool has_other_cause = !cause.empty();
+  if (!has_other_cause) cause = slowness(id, now);
   if (!cause.empty() && !was_degraded) {
     latest_verdict_ = now;
     broker.relapses = broker.recovered > now - kRelapseTime ? broker.relapses + 1 : 0;
@@ -42,22 +45,38 @@ bool DegradedBrokers::add(const protocol::BrokerHeartbeatRequest& heartbeat, Ins
   }
   if (!cause.empty()) {
     broker.has_relapsed |= broker.verdict && broker.verdict->is_held;
-    broker.verdict = Verdict{std::move(cause), broker.verdict ? broker.verdict->since : now, now};
+    broker.verdict =
+        Verdict{std::move(cause), broker.verdict ? broker.verdict->since : now, now, !has_other_cause};
   } else if (broker.verdict) {
-    broker.verdict->is_held = true;
-    broker.verdict->works_again = !broker.has_relapsed || now - broker.verdict->confirmed >= hold_;
-    // It was only the first to report a leader that others cannot reach either.
-    const bool was_right = std::ranges::any_of(broker.silent, [&](const auto& silent) {
-      const BrokerId leader(silent.broker_id);
-      return find(leader) && std::ranges::count(witnesses_against(leader, now), id.value) > 0;
-    });
-    if (!was_right &&
-        now - broker.verdict->confirmed < Backoff{hold_, kRelapseTime, 0}.delay(broker.relapses, now))
-      return false;
-    broker.verdict.reset();
-    broker.recovered = now;
+    review_without_evidence(broker, id, now);
   }
   return was_degraded != broker.verdict.has_value();
+}
+
+void DegradedBrokers::review_without_evidence(Broker& broker, BrokerId id, Instant now) {
+  Verdict& verdict = *broker.verdict;
+  verdict.is_held = true;
+  verdict.works_again = !broker.has_relapsed || now - verdict.confirmed >= hold_;
+  // It was only the first to report a leader that others cannot reach either.
+  const bool was_right = !verdict.is_slow && std::ranges::any_of(broker.silent, [&](const auto& silent) {
+    const BrokerId leader(silent.broker_id);
+    return find(leader) && std::ranges::count(witnesses_against(leader, now), id.value) > 0;
+  });
+  const Duration hold = Backoff{hold_, kRelapseTime, 0}.delay(broker.relapses, now);
+  // Its load may have made them slow, and would do that to any broker that remains.
+  const bool is_overload = verdict.is_slow && stalls_.are_others_as_slow(id);
+  if (is_overload) none_slow_until_ = now + hold;
+  if (!was_right && !is_overload && now - verdict.confirmed < hold) return;
+  broker.verdict.reset();
+  broker.recovered = now;
+}
+
+std::string DegradedBrokers::slowness(BrokerId id, Instant now) const {
+  std::string why = now < none_slow_until_ ? "" : stalls_.why_slow(id);
+  const auto is_another_slow = [&](const auto& entry) {
+    return entry.first != id && is_slow(entry.first) && entry.second.heard > now - degraded_deadline();
+  };
+  return why.empty() || std::ranges::any_of(brokers_, is_another_slow) ? "" : why;
 }
 
 std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {
@@ -110,7 +129,7 @@ bool DegradedBrokers::is_missed(BrokerId id) const {
 }
 
 bool DegradedBrokers::leads_well(BrokerId id) const {
-  return !was_stalled(id) && is_reached(id, latest_heartbeat_) &&
+  return !is_slow(id) && !was_stalled(id) && is_reached(id, latest_heartbeat_) &&
          witnesses_against(id, latest_heartbeat_).empty();
 }
 
@@ -142,6 +161,11 @@ const DegradedBrokers::Verdict* DegradedBrokers::find(BrokerId id) const {
   return verdict ? &*verdict : nullptr;
 }
 
+bool DegradedBrokers::is_slow(BrokerId id) const {
+  const Verdict* verdict = find(id);
+  return verdict && verdict->is_slow;
+}
+
 bool DegradedBrokers::is_linked(BrokerId id) const {
   const auto at = brokers_.find(id);
   return at != brokers_.end() && at->second.heard > latest_heartbeat_ - degraded_deadline() &&
@@ -155,6 +179,7 @@ bool DegradedBrokers::is_sound(BrokerId id) const {
 
 bool DegradedBrokers::can_replace(BrokerId id, BrokerId other) const {
   const Verdict* against = find(other);
+  if (against && against->is_slow) return is_sound(id);  // that verdict has waited for the others' reports
   if (!is_linked(id) || (against && brokers_.at(id).heard <= against->since)) return false;
   const Duration hung = 3 * degraded_deadline();
   if (!against || brokers_.at(other).stalled_ms < to_ms(hung)) return is_sound(id);

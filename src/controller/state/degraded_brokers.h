@@ -6,6 +6,7 @@
 //                 itself while nobody reaches the broker
 //   OneEnd        of a broken link, one end is degraded
 //   OneAtATime    witnesses degrade no broker within twice the deadline of another verdict
+//   OneSlow       at most one broker is degraded for slowness, and only while most others are far better
 //   Held          a verdict outlasts its last evidence by the hold time, which doubles with each relapse
 #pragma once
 #include <map>
@@ -15,6 +16,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "controller/state/stall_reports.h"
 #include "protocol/messages/broker_heartbeat.h"
 
 namespace moldau {
@@ -25,6 +27,7 @@ class DegradedBrokers {
     std::string cause;
     Instant since;
     Instant confirmed;
+    bool is_slow = false;      // it works, but keeps stalling
     bool is_held = false;      // its last heartbeat has found no evidence
     bool works_again = false;  // it is held; after a relapse, for the shortest hold time
   };
@@ -36,7 +39,8 @@ class DegradedBrokers {
   bool add(const protocol::BrokerHeartbeatRequest& heartbeat, Instant now, bool leads_alone = false);
 
   const Verdict* find(BrokerId id) const;  // null: it is not degraded
-  bool is_sound(BrokerId id) const;        // it was heard lately, and shows no sign of trouble
+  bool is_slow(BrokerId id) const;
+  bool is_sound(BrokerId id) const;  // it was heard lately, and shows no sign of trouble
   // It is sound, and was heard after the other's verdict. Beside a disk that has hung for long, brief or past trouble does not count.
   bool can_replace(BrokerId id, BrokerId other) const;
   bool was_stalled(BrokerId id) const;              // lately, however briefly
@@ -63,6 +67,9 @@ class DegradedBrokers {
     bool misses(BrokerId leader) const;
   };
   bool is_linked(BrokerId id) const;  // it was heard lately, and misses only degraded leaders
+  std::string slowness(BrokerId id,
+                       Instant now) const;  // empty: it is not slow, or has to go on all the same
+  void review_without_evidence(Broker& broker, BrokerId id, Instant now);
   std::vector<int32_t> witnesses_against(BrokerId id, Instant now) const;
   std::string broken_link(BrokerId id,
                           Instant now) const;  // empty: there is none that it should give way for
@@ -70,6 +77,8 @@ class DegradedBrokers {
   Duration hold_;
   Instant latest_heartbeat_;
   Instant latest_verdict_ = Instant::min();
+  Instant none_slow_until_ = Instant::min();
+  StallReports stalls_;
   std::map<BrokerId, Broker> brokers_;
 };
 

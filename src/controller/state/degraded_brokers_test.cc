@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 namespace moldau {
 namespace {
 
@@ -14,6 +16,9 @@ struct DegradedBrokersTest : testing::Test {
     for (const Instant end = now + time; now < end; now += 1s)
       for (auto& [id, beat] : beats) {
         beat.broker_id = id;
+        beat.watched_ms += idle.contains(id) ? 0 : 1000;
+        beat.stalls += lost_ms[id] > 0 ? 1 : 0;
+        beat.slow_sync_ms += lost_ms[id];
         brokers.add(beat, now, id == leads_alone);
       }
   }
@@ -22,6 +27,8 @@ struct DegradedBrokersTest : testing::Test {
   DegradedBrokers brokers{20s};
   std::map<int32_t, protocol::BrokerHeartbeatRequest> beats{{1, {}}, {2, {}}, {3, {}}};
   int32_t leads_alone = -1;
+  std::map<int32_t, int64_t> lost_ms;  // in each second
+  std::set<int32_t> idle;
   Instant now;
 };
 
@@ -37,7 +44,51 @@ TEST_F(DegradedBrokersTest, AVerdictIsHeldButEndsWithARestart) {
   EXPECT_TRUE(brokers.is_sound(BrokerId(1)));
 }
 
-TEST_F(DegradedBrokersTest, ASlowDiskIsNeitherDegradedNorSound) {
+TEST_F(DegradedBrokersTest, ABrokerThatKeepsStallingIsSlowUntilItsHoldEnds) {
+  lost_ms = {{1, 600}, {2, 100}};
+  run_for(7s);
+  ASSERT_TRUE(brokers.is_slow(BrokerId(1)));
+  EXPECT_EQ(
+      brokers.find(BrokerId(1))->cause,
+      "it is slow: it waited for slow syncs for 3.6 s of the last 6 s; a typical other broker lost 0.5 s");
+  EXPECT_FALSE(is_degraded(2));
+  lost_ms.clear();
+  run_for(25s);
+  EXPECT_TRUE(is_degraded(1));
+  run_for(6s);
+  EXPECT_FALSE(is_degraded(1));
+}
+
+TEST_F(DegradedBrokersTest, SlownessNeedsFarBetterBrokersThatAppend) {
+  lost_ms = {{1, 600}, {2, 150}};
+  run_for(60s);
+  EXPECT_FALSE(is_degraded(1) || is_degraded(2));
+  lost_ms.erase(2);
+  idle = {2, 3};
+  run_for(60s);
+  EXPECT_FALSE(is_degraded(1));
+}
+
+TEST_F(DegradedBrokersTest, OnlyOneBrokerIsSlowAtATime) {
+  for (const int32_t id : {4, 5, 6}) beats[id] = {};
+  lost_ms = {{1, 600}, {2, 600}};
+  run_for(60s);
+  EXPECT_NE(is_degraded(1), is_degraded(2));
+}
+
+TEST_F(DegradedBrokersTest, AnOverloadDoesNotPassFromBrokerToBroker) {
+  lost_ms = {{1, 600}};
+  run_for(8s);
+  ASSERT_TRUE(is_degraded(1));
+  lost_ms = {{2, 900}};
+  run_for(8s);
+  for (int second = 0; second < 15; ++second) {
+    EXPECT_FALSE(is_degraded(1) || is_degraded(2)) << second;
+    run_for(1s);
+  }
+}
+
+TEST_F(DegradedBrokersTest, ABriefHangIsNeitherDegradedNorSound) {
   beats[1].stalled_ms = 1000;
   run_for(60s);
   EXPECT_FALSE(is_degraded(1) || brokers.is_sound(BrokerId(1)));

@@ -34,19 +34,19 @@ class ReactorRuntime final : public PosixRuntime {
     const int lanes = options_.lanes > 0 ? options_.lanes : useful_lanes();
     for (int i = 0; i < lanes; ++i) lanes_.push_back(std::make_unique<PosixLane>(i, clock_));
     for (const auto& lane : lanes_) pointers_.push_back(lane.get());
+    control_ = options_.control_lane ? lanes_.emplace_back(std::make_unique<PosixLane>(lanes, clock_)).get()
+                                     : lanes_.front().get();
+    admin_ = options_.admin_lane ? add_lane() : control_;
+    tier_ = options_.tier_lane ? add_lane() : control_;
     if (options_.control_lane) {
-      control_ = lanes_.emplace_back(std::make_unique<PosixLane>(lanes, clock_)).get();
       stall_watch_.emplace(
-          *control_, [this](Task task) { control_->post_now(std::move(task)); }, logger_, pointers_.size());
+          *control_, *admin_, [this](Task task) { control_->post_now(std::move(task)); }, logger_,
+          pointers_.size());
       for (Lane* lane : pointers_) static_cast<PosixLane*>(lane)->join(pointers_, *stall_watch_);
       stall_watch_->set_hang_up([this] {
         for (size_t i = 0; i < pointers_.size(); ++i) lanes_[i]->sockets().shut_down();
       });
-    } else {
-      control_ = lanes_.front().get();
     }
-    admin_ = options_.admin_lane ? add_lane() : control_;
-    tier_ = options_.tier_lane ? add_lane() : control_;
     if (options_.on_stop_signal) signals_.emplace(*control_, options_.on_stop_signal);
   }
 

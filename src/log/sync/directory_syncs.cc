@@ -11,12 +11,12 @@ constexpr uint64_t kMaxPhaseMs = 3'600'000;
 }  // namespace
 
 DirectorySyncs::DirectorySyncs(const Parts& parts)
-    : journal_(
-          std::make_shared<Journal>(Journal::Parts{parts.files, parts.sync_pool, parts.logger, parts.lanes,
-                                                   parts.root, parts.journal_bytes, parts.random})),
+    : journal_(std::make_shared<Journal>(Journal::Parts{parts.files, parts.sync_pool, parts.logger,
+                                                        parts.lanes, parts.root, parts.journal_bytes,
+                                                        parts.random, parts.lost_time})),
       // The last thread is the journal's.
-      direct_(std::make_shared<SyncQueue>(
-          SyncQueue::Parts{parts.files, parts.sync_pool, parts.root, io::Runtime::kSyncThreads - 1})),
+      direct_(std::make_shared<SyncQueue>(SyncQueue::Parts{parts.files, parts.sync_pool, parts.root,
+                                                           io::Runtime::kSyncThreads - 1, parts.lost_time})),
       background_(std::make_shared<SyncQueue>(
           SyncQueue::Parts{parts.files, parts.background_pool, parts.root, kBackgroundThreads})),
       phase_(from_ms(static_cast<int64_t>(parts.random % kMaxPhaseMs))),

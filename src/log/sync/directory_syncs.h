@@ -23,6 +23,7 @@ class DirectorySyncs {
     std::string root;
     int64_t journal_bytes = 0;  // 0: no journal
     uint64_t random = 0;
+    io::LostTimeWatch* lost_time = nullptr;
   };
   explicit DirectorySyncs(const Parts& parts);
 

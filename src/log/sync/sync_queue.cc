@@ -47,7 +47,8 @@ void SyncQueue::start(io::Lane& lane) {
     }
     auto run = [self = shared_from_this(), &clock = lane.clock(), works = std::move(works), sharing] {
       const Instant began = clock.now();
-      io::run_together(self->p_.files, self->p_.root, works, sharing);
+      io::watch_sync(self->p_.lost_time,
+                     [&] { io::run_together(self->p_.files, self->p_.root, works, sharing); });
       const std::lock_guard lock(self->mutex_);
       self->times_.add((clock.now() - began) / std::chrono::microseconds(1));
     };

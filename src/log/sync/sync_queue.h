@@ -11,6 +11,7 @@
 #include "base/metrics/histogram.h"
 #include "io/blocking_pool.h"
 #include "io/grouped_work.h"
+#include "io/lost_time_watch.h"
 
 namespace moldau {
 
@@ -20,7 +21,8 @@ class SyncQueue : public std::enable_shared_from_this<SyncQueue> {
     io::FileSystem& files;
     io::BlockingPool& pool;
     std::string root;
-    size_t threads = 1;  // that it uses of the pool
+    size_t threads = 1;                      // that it uses of the pool
+    io::LostTimeWatch* lost_time = nullptr;  // null: no request waits for its syncs
   };
   explicit SyncQueue(Parts parts) : p_(std::move(parts)) {}
 

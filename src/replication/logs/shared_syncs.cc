@@ -1,14 +1,17 @@
 #include "replication/logs/shared_syncs.h"
 
+#include "io/stall_watch.h"
 #include "log/sync/directory_syncs.h"
 #include "metadata/peers.h"
 
 namespace moldau {
 
 void SharedSyncs::add(io::Runtime& runtime, const std::string& root, int64_t journal_bytes) {
-  by_root_[root] = std::make_shared<DirectorySyncs>(DirectorySyncs::Parts{
-      runtime.files(), runtime.sync_pool(root), runtime.directory_pool(root), runtime.logger(),
-      runtime.lanes().size(), root, journal_bytes, runtime.random().next()});
+  io::StallWatch* stalls = runtime.stall_watch();
+  by_root_[root] = std::make_shared<DirectorySyncs>(
+      DirectorySyncs::Parts{runtime.files(), runtime.sync_pool(root), runtime.directory_pool(root),
+                            runtime.logger(), runtime.lanes().size(), root, journal_bytes,
+                            runtime.random().next(), stalls ? &stalls->lost_time() : nullptr});
 }
 
 std::shared_ptr<DirectorySyncs> SharedSyncs::of(std::string_view root) const {

@@ -45,6 +45,10 @@ bool has_long_tail(Log& log) {
                              [](const JournalTail& tail) { return tail.length >= kLongTailBytes; });
 }
 
+bool is_catching_up(const Log& log, const auto& fetched) {
+  return log.log_end() < fetched.high_watermark && !fetched.is_in_quorum_isr;
+}
+
 bool has_only_markers(Bytes batches) {
   for (; !batches.empty(); batches = batches.subspan(BatchHeader(batches.data()).size()))
     if (is_legacy(batches) || !BatchHeader(batches.data()).is_control()) return false;
@@ -191,6 +195,7 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return reject(fetched.offset, "the first batch has a later leader epoch than the leader",
                   std::move(done));
   follow_offsets(fetched);
+  if (host_.lost_time && is_catching_up(log(), fetched)) host_.lost_time->note_catch_up();
   if (completes_copy(fetched)) return flush_copy(fetched.epoch, std::move(done));
   if (!owner_.must_flush_first()) return done(followed());
   sync_appended(fetched, std::move(done));
@@ -201,7 +206,7 @@ void PartitionFollower::sync_appended(const Fetched& fetched, Done done) {
   if (!fetched.sync_listener) return respond_when_synced(fetched.epoch, std::move(done));
   sync_listener_ = fetched.sync_listener;
   listened_epoch_ = fetched.epoch;
-  defers_sync_ = log().log_end() < fetched.high_watermark && !fetched.is_in_quorum_isr;
+  defers_sync_ = is_catching_up(log(), fetched);
   if (!defers_sync_ || has_long_tail(log())) owner_.sync();
   done(followed());
 }

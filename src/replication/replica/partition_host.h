@@ -11,6 +11,7 @@
 
 #include "base/transaction.h"
 #include "io/blocking_pool.h"
+#include "io/lost_time_watch.h"
 #include "io/reserve/reserving_file_system.h"
 #include "log/log.h"
 #include "ports/damage.h"
@@ -51,6 +52,7 @@ struct PartitionHost {
   // A partition's log can't be written any more; called on the lane, perhaps more than once.
   std::function<void(const TopicPartition&, const Error&)> on_broken{};
   const io::ReservingFileSystem* reserves = nullptr;  // null: the disks have no reserve
+  io::LostTimeWatch* lost_time = nullptr;             // null: the runtime cannot see stalls
   // There was no room for what it should have appended; called on the lane, each time.
   std::function<void(const TopicPartition&, const Error&)> on_no_room{};
   std::function<void(const TopicPartition&)> on_room{};  // with its first append after that

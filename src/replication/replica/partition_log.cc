@@ -36,6 +36,7 @@ void PartitionLog::note_append(const Result<AppendResult>& appended) {
   if (appended->rolled) flush();
   if (appended->duplicate) return;
   uncommitted_.add(appended->bytes);
+  if (appended->bytes > 0 && host_.lost_time) host_.lost_time->note_append();
   if (appended->bytes > 0) flush_within(options_.log.flush_ms);
 }
 

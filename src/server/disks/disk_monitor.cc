@@ -56,6 +56,12 @@ void DiskMonitor::start(const std::vector<std::string>& directories, const std::
     if (has_logs || path == metadata_directory)
       disks_.push_back({reserve, &probe_pool(runtime_, path), runtime_.clock().now() + kDiskProbeInterval});
   }
+  // The first probes of a stall must have failed before its verdict.
+  stalls_.add_listener(lifetime_.guard([this, had_stall = false]() mutable {
+    if (std::exchange(had_stall, stalls_.longest() > Duration(0)) || !had_stall) return;
+    for (Watched& disk : disks_)
+      if (!disk.is_checking) check(disk);
+  }));
   stalls_.start();
   for (Watched& disk : disks_) check(disk);
 }
@@ -96,6 +102,8 @@ void DiskMonitor::check(Watched& disk) {
   // A probe tells a hung disk from a large flush, and shows which other directories are on it.
   const bool probes = disk.is_suspect || stalls_.longest() > Duration(0) || now >= disk.next_probe;
   if (probes) disk.next_probe = now + kDiskProbeInterval;
+  disk.timer.cancel();
+  disk.is_checking = true;
   stalls_.set_checking(*disk.reserve, true);
   disk.pool->call(
       runtime_.control_lane(),
@@ -105,6 +113,7 @@ void DiskMonitor::check(Watched& disk) {
 }
 
 void DiskMonitor::on_checked(Watched& disk, const io::IoStatus& status) {
+  disk.is_checking = false;
   stalls_.set_checking(*disk.reserve, false);
   if (disk.is_offline) return;
   const std::string& directory = disk.reserve->directory();

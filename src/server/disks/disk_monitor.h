@@ -54,7 +54,7 @@ class DiskMonitor {
     io::BlockingPool* pool = nullptr;
     Instant next_probe;
     int64_t replicas = 0, log_bytes = 0;
-    bool is_suspect = false, is_offline = false, was_full = false;
+    bool is_checking = false, is_suspect = false, is_offline = false, was_full = false;
     std::optional<Instant> metadata_blocked_since = {};
     io::Timer timer = {};
   };

@@ -29,7 +29,8 @@ class DiskStalls {
   // Requests that wait for the disk hold their clients, so these are disconnected and find the new leaders.
   void on_leaders_moved();
 
-  Duration longest() const;
+  Duration longest() const;  // 0 below a second
+  bool holds_requests() const;
   Duration longest_of_lanes() const;
   // Known earlier than the verdict, whose records must not be written to them.
   std::set<std::string> directories() const;
@@ -39,7 +40,8 @@ class DiskStalls {
 
  private:
   struct Wait {
-    void tick(bool waits, int64_t progress);
+    // Returns whether the disk or lane is in use.
+    bool tick(bool waits, int64_t progress, Duration elapsed);
 
     bool was_waiting = false;
     int64_t seen_progress = 0;
@@ -50,7 +52,7 @@ class DiskStalls {
     Instant checking_since = Instant::max();
     Wait wait = {};
   };
-  void tick();
+  void tick(Duration elapsed);
   void hang_up();
 
   io::ReservingRuntime& runtime_;

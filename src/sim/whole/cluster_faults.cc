@@ -10,6 +10,7 @@
 #include "protocol/messages/fetch.h"
 #include "sim/cluster/fault_limits.h"
 #include "sim/whole/half_dead_node.h"
+#include "sim/whole/slow_node.h"
 #include "sim/whole/stalled_disks.h"
 
 namespace moldau::sim {
@@ -42,6 +43,7 @@ void ClusterFaults::choose_faults() {
       {&ClusterFaults::wipe_disk, plan.loses_disks() ? 6 : 0},
       {&ClusterFaults::crash_at_disk_call, 2},
       {&ClusterFaults::pause, 2},
+      {&ClusterFaults::keep_stalling, 2},
       {&ClusterFaults::stop_cleanly, 2},
       {&ClusterFaults::fail_sync, 1},
       {&ClusterFaults::fail_writes, 1},
@@ -164,6 +166,15 @@ void ClusterFaults::pause_for(Node& node, Duration how_long) {
   c_.ill(node, how_long + 50ms);
   c_.stands_still(node, how_long);
   c_.world().pause(*node.machine, how_long);
+}
+
+void ClusterFaults::keep_stalling(Node& node) {
+  const bool of_disk = c_.plan().disk_stalls && node.is_broker && dice_.chance(50);
+  c_.rare().met(of_disk ? "fault: a slow disk" : "fault: repeated pauses");
+  stall_repeatedly(c_, node,
+                   {ms(dice_.between(250, 800)), ms(dice_.between(50, 600)),
+                    static_cast<int>(dice_.between(4, 14)), of_disk},
+                   [this] { return on_; });
 }
 
 void ClusterFaults::stop_cleanly(Node& node) {

@@ -34,6 +34,7 @@ class ClusterFaults {
   void crash_at_disk_call(Node& node);
   void pause(Node& node);
   void pause_for(Node& node, Duration how_long);
+  void keep_stalling(Node& node);
   void stop_cleanly(Node& node);
   void fail_sync(Node& node);
   void fail_writes(Node& node);

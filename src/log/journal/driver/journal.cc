@@ -174,7 +174,7 @@ size_t Journal::commit_some(std::span<Queued> writes) {
   }
   const auto& clock = writes.front().lane->clock();
   const Instant began = clock.now();
-  const auto written = file_->commit(builder);
+  const auto written = io::watch_sync(p_.lost_time, [&] { return file_->commit(builder); });
   if (written) {
     note_commit(count, clock.now() - began);
     ++counts_.commits;

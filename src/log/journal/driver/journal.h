@@ -14,6 +14,7 @@
 #include "base/metrics/histogram.h"
 #include "io/blocking_pool.h"
 #include "io/logger.h"
+#include "io/lost_time_watch.h"
 #include "log/journal/driver/journal_file.h"
 
 namespace moldau {
@@ -34,6 +35,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
     std::string root;
     int64_t file_bytes = 0;  // at most; 0: it stays off
     uint64_t random = 0;
+    io::LostTimeWatch* lost_time = nullptr;
   };
   struct Write {
     JournalPlace place;
