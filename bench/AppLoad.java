@@ -1,5 +1,7 @@
 // The load of app_load.py with Kafka's Java clients and their default settings. Its arguments and output are the same.
+// $APP_SETTINGS may have more properties of the producer.
 // With a fifth argument, the consumers divide the records as members of that share group, which must start at the earliest offset.
+import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -8,6 +10,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
@@ -107,8 +110,10 @@ public class AppLoad {
 
     /** Sends until standard input ends, and returns the number of records. `acknowledged` may be null. */
     static long produce(String bootstrap, String topic, int rate, Samples acknowledged) throws Exception {
-        var producer = new KafkaProducer<>(Map.<String, Object>of("bootstrap.servers", bootstrap),
-                new ByteArraySerializer(), new ByteArraySerializer());
+        var settings = new Properties();
+        settings.load(new StringReader(System.getenv().getOrDefault("APP_SETTINGS", "")));
+        settings.put("bootstrap.servers", bootstrap);
+        var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
         producer.partitionsFor(topic);
         var random = new Random(1);
         var bodies = bodies(random);

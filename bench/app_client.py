@@ -1,4 +1,4 @@
-"""Runs an application's load, app_load.py or AppLoad.java, in a child process."""
+"""Runs an application's load, app_load.py, AppLoad.java or franzload, in a child process."""
 import json
 import os
 import select
@@ -8,6 +8,7 @@ import tempfile
 from typing import NamedTuple, Self
 
 from subjects import ROOT
+from clients.clients import go
 from harness.venv import site_packages
 from kafka import kafka
 
@@ -23,7 +24,9 @@ class Client(NamedTuple):
 
 LIBRDKAFKA = Client("librdkafka", "", 2)
 JAVA = Client("Java clients", "-java", 4)
+FRANZ_GO = Client("franz-go", "-franz", 1)
 CLIENTS = (LIBRDKAFKA, JAVA)
+PRODUCERS = (*CLIENTS, FRANZ_GO)  # for loads without consumers
 
 
 class Sample(NamedTuple):
@@ -39,7 +42,9 @@ class Application:
         arguments = [bootstrap, topic, str(rate), str(consumers), *([share_group] if share_group else [])]
         if client == JAVA:
             self._command = kafka.java(str(HERE / "AppLoad.java"), arguments)
-            self._environment = dict(os.environ)
+            self._environment = {**os.environ, "APP_SETTINGS": "".join(f"{key}={value}\n" for key, value in (settings or {}).items())}
+        elif client == FRANZ_GO:
+            self._command, self._environment = [*go("franzload")(), *arguments], dict(os.environ)
         else:
             self._command = [sys.executable, str(HERE / "app_load.py"), *arguments]
             self._environment = {**os.environ, "PYTHONPATH": str(site_packages()), "APP_SETTINGS": json.dumps(settings or {})}

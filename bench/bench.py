@@ -52,6 +52,7 @@ import figures_quota
 import figures_registry
 import figures_scale
 import figures_share
+import figures_slow
 import figures_synced
 import figures_synced_operations
 import figures_test_run
@@ -64,7 +65,7 @@ from subjects import ROOT, measured_program
 
 FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURES, *figures_synced.FIGURES, *figures_counts.FIGURES,
            *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES, *figures_degraded.FIGURES,
-           *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
+           *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES, *figures_slow.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
            *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_synced_operations.FIGURES, *figures_throughput.FIGURES,

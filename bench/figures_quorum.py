@@ -5,12 +5,10 @@ import dataclasses
 import functools
 import json
 import pathlib
-import signal
 import statistics
-import threading
 import time
 import urllib.request
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import latency_plot
@@ -19,11 +17,11 @@ from figures_cluster import LED, OPEN, THAWED_SECS, ClusterSubject, _controller_
 from harness.broker import MOLDAU
 from harness.client import Connection, call
 from harness.metadata_log import MetadataLog
+from harness.pauses import RUN_S, STALL_S, paused_repeatedly
 from harness.processes import run
 from harness.waiting import wait_until
 
 QUORUM = {"quorum.required.acks": "2"}
-STALL_S, RUN_S = 1, 2
 MIN_SECS = 20  # 10,000 samples a run
 
 
@@ -33,24 +31,10 @@ def enable_feature(subject: ClusterSubject) -> None:
     assert response["error_code"] == 0, response
 
 
-@contextlib.contextmanager
-def stalling_node(subject: ClusterSubject) -> Iterator[None]:
-    """Stops a node that is neither node 1 nor the active controller for 1 s of every 3."""
-    node = subject.cluster.brokers[3 if _controller_of(subject.port)[0] != 3 else 2].process
-    done = threading.Event()
-
-    def stall() -> None:
-        while not done.wait(RUN_S):
-            node.signal(signal.SIGSTOP)
-            done.wait(STALL_S)
-            node.signal(signal.SIGCONT)
-    thread = threading.Thread(target=stall)
-    thread.start()
-    try:
-        yield
-    finally:
-        done.set()
-        thread.join()
+def node_of_role(subject: ClusterSubject, controller: bool = False) -> int:
+    """The active controller, or a node that is neither that nor node 1."""
+    active = int(_controller_of(subject.port)[0])
+    return active if controller else 3 if active != 3 else 2
 
 
 @dataclasses.dataclass(frozen=True)
@@ -58,14 +42,13 @@ class Variant:
     broker: str
     quorum: bool
     stalls: bool = False
-    leads: bool = False  # each node leads a third of the partitions; otherwise node 1 leads all
 
     @property
     def name(self) -> str:
         return f"{'Moldau' if self.broker == 'moldau' else 'Apache Kafka'}, {'quorum.required.acks=2' if self.quorum else 'acks=all'}"
 
     def timeline(self, setting: Setting) -> pathlib.Path:
-        return setting.folder / f"timeline-{self.broker}-{self.quorum}-{self.stalls}-{self.leads}"
+        return setting.folder / f"timeline-{self.broker}-{self.quorum}-{self.stalls}"
 
 
 results: dict[Variant, list[dict[str, float]]] = collections.defaultdict(list)  # of latency(), one for each run
@@ -73,13 +56,12 @@ results: dict[Variant, list[dict[str, float]]] = collections.defaultdict(list)  
 
 def variants(broker: str) -> list[Variant]:
     """The last one gives the figure `quorum`."""
-    return [Variant(broker, quorum, stalls, leads) for quorum in ((False, True) if broker == "moldau" else (False,))
-            for stalls, leads in ((False, False), (True, True), (True, False))]
+    return [Variant(broker, quorum, stalls) for quorum in ((False, True) if broker == "moldau" else (False,)) for stalls in (False, True)]
 
 
 def open_loop(subject: ClusterSubject, variant: Variant, secs: float, *arguments: object) -> dict[str, float]:
-    topic = subject.fresh_topic(leader=None if variant.leads else 1, configs=QUORUM if variant.quorum else None)
-    with stalling_node(subject) if variant.stalls else contextlib.nullcontext():
+    topic = subject.fresh_topic(configs=QUORUM if variant.quorum else None)
+    with paused_repeatedly(subject.cluster.brokers[node_of_role(subject)]) if variant.stalls else contextlib.nullcontext():
         result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, [*OPEN, *arguments], secs))
     return {**result, "cpu": cpu / millions(result)}
 
@@ -99,7 +81,7 @@ def note_latencies() -> None:
                   "| --- | --- | ---: | ---: | ---: |"])
     for variant, runs in results.items():
         cells = [spread([result[key] for result in runs], 0 if runs[0][key] > 100 else 2) for key in ("p50_ms", "p999_ms", "consume_p999_ms")]
-        paused = "leads a third" if variant.leads else "leads nothing" if variant.stalls else "none"
+        paused = "a follower" if variant.stalls else "none"
         notes.append(f"| {variant.name} | {paused} | {' | '.join(cells)} |")
     notes.extend(["", f"At least {min(result['samples'] for runs in results.values() for result in runs):,} samples a run."])
 
@@ -120,10 +102,10 @@ def latency(setting: Setting) -> Any:
             results[variant].append(open_loop(subject, variant, secs, "--tail", 1, "--timeline", variant.timeline(setting)))
         subject.freeze()
         return results[variants(subject.name)[-1]][-1]["p999_ms"]
-    runs = _in_turn(setting, warm_and_stop, measure)
+    runs = _in_turn(setting, warm_and_stop, measure, {"broker.stall.threshold.ms": "0"})  # figures_slow.py has the verdict
     note_latencies()
     if options["plot"]:
-        stalled = sorted((variant for variant in results if variant.stalls and not variant.leads), key=lambda variant: variant.broker)
+        stalled = sorted((variant for variant in results if variant.stalls), key=lambda variant: variant.broker)
         latency_plot.draw(options["plot"], f"One of two followers stops for {STALL_S} s of every {STALL_S + RUN_S}",
                           {variant.name: variant.timeline(setting) for variant in stalled})
     return runs

@@ -8,6 +8,7 @@ from .claims import claim
 
 NETS = [f"10.77.{n}" for n in range(1, 200)]
 _numbers = itertools.count()
+CLIENT = 254  # the number of this machine, as a receiver
 
 
 def _ip(*words, check=True):
@@ -58,7 +59,7 @@ class Network:
         try:
             _keep_local(self.net)
             _ip("link", "add", self.bridge, "type", "bridge")
-            _ip("addr", "add", f"{self.net}.254/24", "dev", self.bridge)
+            _ip("addr", "add", f"{self.net}.{CLIENT}/24", "dev", self.bridge)
             _ip("link", "set", self.bridge, "up")
             for n, space in self.spaces.items():
                 _ip("netns", "add", space)
@@ -97,7 +98,7 @@ class Network:
              f"{max(kilobytes // 10, 2)}kb", "latency", "300ms")
 
     def heal(self):
-        for sender, receiver in itertools.permutations(self.spaces, 2):
+        for sender, receiver in itertools.product(self.spaces, [*self.spaces, CLIENT]):
             self._in(sender, "route", "del", "blackhole", f"{self.address(receiver)}/32", check=False)
         for link in self.links.values():
             _run("tc", "qdisc", "del", "dev", link, "root", check=False)

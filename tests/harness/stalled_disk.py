@@ -1,4 +1,5 @@
-"""Stalls a process's writes to some files: a library that is loaded before libc's makes them wait for a file lock."""
+"""Stalls a process's writes to some files: a library that is loaded before libc's makes them wait for a file lock, and for as many ms as that
+file has bytes."""
 import contextlib
 import fcntl
 import os
@@ -25,6 +26,7 @@ static void pass_gate(int fd, const char *variable) {
   const char *prefix = getenv("STALL_PREFIX");
   if (readlink(link, path, sizeof path - 1) < 0 || strncmp(path, prefix, strlen(prefix)) != 0) return;
   const int gate = open(getenv(variable), O_RDONLY);
+  usleep(1000 * lseek(gate, 0, SEEK_END));
   flock(gate, LOCK_SH);
   close(gate);
 }
@@ -56,3 +58,11 @@ class StalledDisk:
             if not syncs_only:
                 fcntl.flock(writes, fcntl.LOCK_EX)
             yield
+
+    @contextlib.contextmanager
+    def slow_syncs(self, ms):
+        os.truncate(self._syncs, ms)
+        try:
+            yield
+        finally:
+            os.truncate(self._syncs, 0)
