@@ -64,9 +64,11 @@ void LostTimeWatch::tick() {
   idle_ = has_appended_.exchange(false) || is_in_call ? Duration(0) : idle_ + next;
   const bool goes_on = is_on && idle_ < kLinger;
   awake_at_ = goes_on ? std::optional(now) : std::nullopt;
+  // A broker that counts no stalls of its disk must not look better than those that do.
+  if (now > excused_until_) watched_ += now - ticked_at_;
+  ticked_at_ = now;
   lock.unlock();
 
-  watched_ += now - std::exchange(ticked_at_, now);
   if (goes_on) {
     timer_ = p_.control.after(next, [this] { tick(); });
   } else if (is_on) {
