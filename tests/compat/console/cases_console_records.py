@@ -4,6 +4,7 @@ import contextlib
 import json
 
 from compat.console.pages import MARKUP, button, console_of, expect_forbidden, fill, follow, picture, region, submit, type_and_enter
+from compat.console.secured import PASSWORD, log_in, switch_user
 from compat.tiered import support as tiered
 from harness import acls, rdkafka
 from harness.browser import expect
@@ -30,19 +31,6 @@ def secured_node(context, properties=None):
     acls.create_acls([node.port], [acls.acl("alice", "Read", "Topic", "orders"), acls.acl("alice", "Write", "Topic", "orders"),
                                    acls.acl("bob", "Describe", "Topic", "orders"), acls.acl("bob", "Describe", "Group", "*")])
     return node
-
-
-def log_in(page, user):
-    fill(page, User_name=user, Password="secret")
-    button(page, "Log in").click()
-    expect(button(page, "Log out")).to_be_visible()
-
-
-def switch_user(page, user):
-    address = page.url
-    button(page, "Log out").click()
-    log_in(page, user)
-    page.goto(address)
 
 
 def expect_refusal(page, name, reason):
@@ -128,7 +116,7 @@ def console_decodes_encodes_and_downloads_records(context):
 @case()
 def console_keeps_the_schemas_of_other_topics_from_a_user(context):
     with node_with_schemas(context) as node:
-        admin, alice, bob = (Console(node).log_in(user, "secret") for user in ("admin", "alice", "bob"))
+        admin, alice, bob = (Console(node).log_in(user, PASSWORD) for user in ("admin", "alice", "bob"))
         found = [api.post("/topics/orders/records/read", {"start": "newest", "filter": "bonus"})["records"] for api in (admin, alice)]
         assert [len(records) for records in found] == [1, 0], found
         assert refusal(alice.post, "/topics/orders/records", {"value": {"json": "{}", "subject": "salaries-value"}}) == DENIED
@@ -177,7 +165,7 @@ def console_pages_backwards_and_trims_what_it_has_shown(context):
 
         with page.expect_response("**/topics/large?limit=1"):
             button(page, "Delete topic").click()
-        Console(node).log_in("admin", "secret").delete("/topics/large")
+        Console(node).log_in("admin", PASSWORD).delete("/topics/large")
         rdkafka.create(node, "large")
         expect_refusal(page, "large", "The new topic was not deleted.")
         producer = rdkafka.producer(node, transactional_id="open")
@@ -316,7 +304,7 @@ def console_lists_consumers_and_changes_groups(context):
 @case(full=True)
 def console_warns_of_placeholders_alike_on_every_page(context):
     node = secured_node(context, {"enable.under.replicated.topic.creation": "true"})
-    Console(node).log_in("admin", "secret").post("/topics", {"name": "wide", "partitions": 25, "replication_factor": 2})
+    Console(node).log_in("admin", PASSWORD).post("/topics", {"name": "wide", "partitions": 25, "replication_factor": 2})
     with console_of(node) as page:
         log_in(page, "admin")
         for name in ("Overview", "Topics", "Controller"):
@@ -338,7 +326,7 @@ def console_warns_of_placeholders_alike_on_every_page(context):
 def console_reports_only_the_denials_that_it_knows(context):
     node = secured_node(context)
     commit(node, "audit", ("orders", 0, 0))
-    admin, alice, bob = (Console(node).log_in(user, "secret") for user in ("admin", "alice", "bob"))
+    admin, alice, bob = (Console(node).log_in(user, PASSWORD) for user in ("admin", "alice", "bob"))
 
     def denied(resource, **query):
         return [" ".join(api.get(f"/{resource}/permissions", **query)["denied"]) for api in (admin, alice, bob)]
@@ -359,7 +347,7 @@ def console_sums_up_a_topic_within_the_rights_of_the_user(context):
     node = secured_node(context)
     for partition in range(2):
         rdkafka.produce_all(node, "orders", [{"value": "v"}] * 3, partition)
-    admin, alice = (Console(node).log_in(user, "secret") for user in ("admin", "alice"))
+    admin, alice = (Console(node).log_in(user, PASSWORD) for user in ("admin", "alice"))
     size, = (topic["size_bytes"] for topic in admin.get("/topics")["topics"] if topic["name"] == "orders")
     summaries = [api.get("/topics/orders/summary", size=True) for api in (admin, alice)]
     assert size and [(summary["end_offsets"], summary["size_bytes"]) for summary in summaries] == [(6, size), (6, None)]
@@ -369,7 +357,7 @@ def console_sums_up_a_topic_within_the_rights_of_the_user(context):
 @case()
 def console_filters_by_decoded_fields_within_the_rights_of_the_user(context):
     with node_with_schemas(context) as node:
-        admin, alice = (Console(node).log_in(user, "secret") for user in ("admin", "alice"))
+        admin, alice = (Console(node).log_in(user, PASSWORD) for user in ("admin", "alice"))
 
         def found(api, *where):
             return [record["offset"] for record in api.post("/topics/orders/records/read", {"start": "oldest", "where": where})["records"]]

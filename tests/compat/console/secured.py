@@ -6,7 +6,7 @@ from harness.browser import expect
 from harness.console import Console
 from harness.registry import Registry
 
-PASSWORD = "console-secret"
+PASSWORD = "secret"  # also that of harness.acls.add_users()
 
 
 def secured_registry_node(context):
