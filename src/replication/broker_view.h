@@ -14,6 +14,7 @@ struct BrokerStanding {
   bool shutting_down = false;
   std::string rack = {};     // empty: none
   bool runs_moldau = false;  // metadata/peers.h
+  bool is_slow = false;      // by the controller's last response to a heartbeat
 };
 
 class BrokerView {

@@ -50,6 +50,12 @@ struct FollowerState {
     return *broker_epoch == BrokerEpoch(-1) || *broker_epoch == broker->epoch;
   }
 
+  // The controller keeps a slow broker out of an ISR that has enough members, and at least two.
+  bool may_join(const BrokerView& brokers, size_t isr_size, size_t needed) const {
+    return is_eligible(brokers) && (isr_size < std::max<size_t>(needed, 2) ||
+                                    !brokers.standing(id).value_or(BrokerStanding()).is_slow);
+  }
+
   void on_fetch(Offset offset, Offset acknowledged, Offset start, BrokerEpoch epoch, Offset leader_end,
                 Instant now) {
     const auto settle = [&] {

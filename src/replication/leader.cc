@@ -179,7 +179,7 @@ bool Leader::counts(const FollowerState& follower, Instant now) const {
 }
 
 bool Leader::may_join(const FollowerState& follower) const {
-  return !lists(term_.offline, follower.id) && follower.is_eligible(brokers_);
+  return !lists(term_.offline, follower.id) && follower.may_join(brokers_, term_.isr.size(), needed());
 }
 
 Offset Leader::end_of_all_that_count(Instant now) const {

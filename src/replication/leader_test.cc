@@ -106,6 +106,18 @@ class Brokers final : public BrokerView {
   BrokerStanding broker{BrokerEpoch(7)};
 };
 
+TEST(Leader, WaitsForASlowBrokerOnlyAsItsSecondCopy) {
+  Brokers brokers;
+  brokers.broker.is_slow = true;
+  Leader it(b1, brokers, {}, {LeaderEpoch(3), PartitionEpoch(1), {b1, b2, b3}, {b1, b2}}, Offset(10),
+            Offset(10), kNow);
+  EXPECT_FALSE(it.on_fetch({b3, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(10), kNow).change);
+  it.on_append(Offset(20), kNow);
+  EXPECT_TRUE(it.on_fetch({b2, BrokerEpoch(7), Offset(20), Offset(0)}, Offset(20), kNow).high_watermark_rose);
+  it.change({LeaderEpoch(3), PartitionEpoch(2), {b1, b2, b3}, {b1}}, kNow);
+  EXPECT_TRUE(it.on_fetch({b3, BrokerEpoch(7), Offset(20), Offset(0)}, Offset(20), kNow).change);
+}
+
 // The high watermark waits for a follower that is about to join. When that one's broker leaves, nobody has more than
 // before, and producers that wait for acknowledgements send nothing new.
 TEST(Leader, WhatWaitedForOneWhoIsAboutToJoinGoesOnWhenHesGone) {

@@ -51,7 +51,8 @@ bool can_join(const Input& in, const FollowerState& follower) {
   if (lists(term.isr, follower.id) || !follower.verified || !follower.fetched_since_isr_change) return false;
   if (lists(term.offline, follower.id)) return false;
   if (in.wants_no_slack ? follower.log_end < in.mark : lists(term.adding, follower.id)) return false;
-  return follower.is_caught_up(in.progress.log_end, in.now, in.max_lag) && follower.is_eligible(in.brokers);
+  return follower.is_caught_up(in.progress.log_end, in.now, in.max_lag) &&
+         follower.may_join(in.brokers, term.isr.size(), in.k);
 }
 
 bool prevents_proposal(const Input& in, BrokerId id) {

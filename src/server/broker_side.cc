@@ -366,6 +366,7 @@ void BrokerSide::build_lifecycle() {
   lifecycle_->on_heartbeat([this](const auto& response) {
     compare_clocks(*partitions_, response);
     cut_off_->on_heartbeat(response);
+    replication_->set_slow_broker(BrokerId(response.slow_broker_id));
   });
   slowness_ =
       std::make_unique<SlownessReports>(runtime_, *partitions_, replication_->silent_leaders(), [this] {

@@ -51,7 +51,7 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
                              p_.partitions, p_.peers, fetching, home});
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionHost& host = *p_.partitions.lane(i).host();
-    host.brokers = std::make_shared<ImageBrokers>(p_.images, host.lane);
+    host.brokers = std::make_shared<ImageBrokers>(p_.images, host.lane, slow_broker_);
     host.fetch_wait = from_ms(p_.options.integer("replica.fetch.wait.max.ms"));
     host.max_lag = from_ms(p_.options.integer("replica.lag.time.max.ms"));
     host.propose = [this](const TopicPartition& id, IsrChange change) {

@@ -35,6 +35,7 @@ class ReplicationSide {
   void start();
   void stop() { sender_->stop(); }
   SilentLeaders& silent_leaders() { return *silent_leaders_; }
+  void set_slow_broker(BrokerId id) { *slow_broker_ = id; }
   // What is throttled (KIP-73), and the number of fetchers. On the control lane.
   void apply(const ClusterImage& image, const ClusterDelta& delta);
 
@@ -43,6 +44,7 @@ class ReplicationSide {
 
   Parts p_;
   std::shared_ptr<SilentLeaders> silent_leaders_ = std::make_shared<SilentLeaders>();
+  std::shared_ptr<std::atomic<BrokerId>> slow_broker_ = std::make_shared<std::atomic<BrokerId>>(kNoBroker);
   std::shared_ptr<ReplicationQuota> leader_quota_, follower_quota_;
   std::unique_ptr<AlterPartitionSender> sender_;
   std::unique_ptr<ReplicaFetchers> fetchers_;

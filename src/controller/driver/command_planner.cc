@@ -93,8 +93,10 @@ auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbea
   term.compare_clocks(request, plan->response);
   term.healer().note_disks(request);
   sessions.set_disks(id, request.disks);
+  const ControllerView view = term.view();
+  if (view.degraded) plan->response.slow_broker_id = view.degraded->slow_broker().value;
   // A slow broker gets the metadata, and then names the new leaders to its clients.
-  if (const ControllerView view = term.view(); view.is_degraded(id) && !view.degraded->is_slow(id))
+  if (view.is_degraded(id) && !view.degraded->is_slow(id))
     plan->response.kept_leaderships = kept_leaderships(view, id, !view.degraded->find(id)->is_held);
   if (plan->more) {
     sessions.begin_leaving(id);

@@ -73,10 +73,14 @@ void DegradedBrokers::review_without_evidence(Broker& broker, BrokerId id, Insta
 
 std::string DegradedBrokers::slowness(BrokerId id, Instant now) const {
   std::string why = now < none_slow_until_ ? "" : stalls_.why_slow(id);
-  const auto is_another_slow = [&](const auto& entry) {
-    return entry.first != id && is_slow(entry.first) && entry.second.heard > now - degraded_deadline();
-  };
-  return why.empty() || std::ranges::any_of(brokers_, is_another_slow) ? "" : why;
+  return why.empty() || slow_broker() == kNoBroker || slow_broker() == id ? why : "";
+}
+
+BrokerId DegradedBrokers::slow_broker() const {
+  for (const auto& [id, broker] : brokers_)
+    if (broker.verdict && broker.verdict->is_slow && broker.heard > latest_heartbeat_ - degraded_deadline())
+      return id;
+  return kNoBroker;
 }
 
 std::string DegradedBrokers::broken_link(BrokerId id, Instant now) const {

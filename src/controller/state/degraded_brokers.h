@@ -40,6 +40,7 @@ class DegradedBrokers {
 
   const Verdict* find(BrokerId id) const;  // null: it is not degraded
   bool is_slow(BrokerId id) const;
+  BrokerId slow_broker() const;      // of those that were heard lately; or kNoBroker
   bool is_sound(BrokerId id) const;  // it was heard lately, and shows no sign of trouble
   // It is sound, and was heard after the other's verdict. Beside a disk that has hung for long, brief or past trouble does not count.
   bool can_replace(BrokerId id, BrokerId other) const;
@@ -67,8 +68,8 @@ class DegradedBrokers {
     bool misses(BrokerId leader) const;
   };
   bool is_linked(BrokerId id) const;  // it was heard lately, and misses only degraded leaders
-  std::string slowness(BrokerId id,
-                       Instant now) const;  // empty: it is not slow, or has to go on all the same
+  // Empty: it is not slow, or has to go on all the same.
+  std::string slowness(BrokerId id, Instant now) const;
   void review_without_evidence(Broker& broker, BrokerId id, Instant now);
   std::vector<int32_t> witnesses_against(BrokerId id, Instant now) const;
   std::string broken_link(BrokerId id,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "io/stall_watch.h"
@@ -14,8 +15,8 @@ namespace {
 constexpr Duration kStallTick = std::chrono::seconds(1);
 constexpr Duration kFineStallTick =
     kStallTick / 4;  // while a disk is in use, and until a stall has had its verdict
-constexpr Duration kUntilOthersKnow = std::chrono::milliseconds(200);  // of a change that this node has seen
-constexpr Duration kUntilAllHaveMoved = std::chrono::seconds(2);       // clients may have come back meanwhile
+// The first is for the others to learn of a change that this node has seen. Clients may come back until they have learnt it too.
+constexpr std::array kMsBeforeHangUps{200, 500, 1500};
 
 }  // namespace
 
@@ -56,10 +57,11 @@ void DiskStalls::tick(Duration elapsed) {
     for (const auto& listener : listeners_) listener();
 }
 
-void DiskStalls::on_leaders_moved() {
-  hang_up_ = runtime_.control_lane().after(kUntilOthersKnow, [this] {
+void DiskStalls::hang_up_later(size_t round) {
+  if (round == kMsBeforeHangUps.size()) return;
+  hang_up_ = runtime_.control_lane().after(from_ms(kMsBeforeHangUps.at(round)), [this, round] {
     hang_up();
-    hang_up_ = runtime_.control_lane().after(kUntilAllHaveMoved, [this] { hang_up(); });
+    hang_up_later(round + 1);
   });
 }
 

@@ -27,7 +27,7 @@ class DiskStalls {
   void add_listener(std::function<void()> listener) { listeners_.push_back(std::move(listener)); }
 
   // Requests that wait for the disk hold their clients, so these are disconnected and find the new leaders.
-  void on_leaders_moved();
+  void on_leaders_moved() { hang_up_later(0); }
 
   Duration longest() const;  // 0 below a second
   bool holds_requests() const;
@@ -53,6 +53,7 @@ class DiskStalls {
     Wait wait = {};
   };
   void tick(Duration elapsed);
+  void hang_up_later(size_t round);
   void hang_up();
 
   io::ReservingRuntime& runtime_;

@@ -2,9 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
-
 #include "sim/clients/record_workload.h"
+#include "sim/cluster/cluster_admin.h"
 #include "sim/whole/cluster_run.h"
 
 namespace moldau::sim {
@@ -27,20 +26,25 @@ void run_three_nodes(bool quorum_acks, uint64_t seed, const ClusterScript& scrip
     ADD_FAILURE() << invariant << ": " << text;
 }
 
-int64_t count_partitions(ClusterWorld& cluster, const auto& holds) {
-  return std::ranges::count_if(cluster.invariants().partitions(), [&](const auto& entry) {
-    return entry.second.registration() && holds(*entry.second.registration());
-  });
-}
-
+// Of the producers' topic. Others are created meanwhile.
 bool is_in_no_isr(ClusterWorld& cluster, int id) {
-  return count_partitions(cluster, [id](const auto& p) { return p.isr.contains(BrokerId(id)); }) == 0;
+  bool is_in = false;
+  cluster.invariants()
+      .image()
+      ->topic(ClusterAdmin::topic(0))
+      ->partitions.for_each([&](PartitionId /*index*/, const PartitionRegistration& p) {
+        is_in |= p.isr.contains(BrokerId(id));
+      });
+  return !is_in;
 }
 
 int64_t sum_of_leader_epochs(ClusterWorld& cluster) {
   int64_t sum = 0;
-  for (const auto& [id, ledger] : cluster.invariants().partitions())
-    if (ledger.registration()) sum += ledger.registration()->leader_epoch.value;
+  cluster.invariants()
+      .image()
+      ->topic(ClusterAdmin::topic(0))
+      ->partitions.for_each(
+          [&](PartitionId /*index*/, const PartitionRegistration& p) { sum += p.leader_epoch.value; });
   return sum;
 }
 

@@ -40,6 +40,10 @@ class ThreeNodes(contextlib.ExitStack):
     def verdicts(self):
         return [line for node in self.nodes.values() for line in re.findall(r"broker \d is degraded: .*", node.log.read_text())]
 
+    def is_prompt(self):
+        """Busy test machines delay some records, but a slow broker delays more than a quarter."""
+        return sorted(self.load.took_ms[-2000:])[1600] < 200
+
     def expect_no_verdict(self, secs):
         with pytest.raises(NotInTime):
             print(wait_until(self.verdicts, secs, "a verdict"))
@@ -56,6 +60,7 @@ def test_a_broker_that_keeps_stalling_is_named_and_left_out_while_two_copies_rem
         with three.disks[1].slow_syncs(300) if fault == "syncs" else paused_repeatedly(slow):
             wait_until_out(three.cluster, "t", 1, 40, seen_by=2)
             wait_until(lambda: f"it is slow: {cause}" in moldau(other, "cluster", "health", check=False).stdout, 30, "the cause")
+            wait_until(three.is_prompt, 30, "4 s without a wait for the slow broker")
             three.nodes[3].kill9()
             three.cluster.wait_for("t", lambda p: sorted(p["isr_nodes"]) == [1, 2], "the slow broker as the second copy", 30, [2])
             three.load.wait_for(1000)
