@@ -184,7 +184,8 @@ class ReplicaNode : public sim::Process {
   }
   void set_up(PartitionLane& lane) {
     PartitionHost& host = *lane.host();
-    host.brokers = std::make_shared<ImageBrokers>(images_, host.lane);
+    host.brokers = std::make_shared<ImageBrokers>(images_, host.lane,
+                                                  std::make_shared<std::atomic<BrokerId>>(kNoBroker));
     host.max_lag = max_lag_;
     host.propose = [this](const TopicPartition& id, IsrChange change) {
       sender_->submit(id, std::move(change));
