@@ -83,6 +83,8 @@ def produce(bootstrap: str, topic: str, rate: int, acknowledged: list[Sample] | 
             producer.produce(topic, b"%017.6f" % time.time() + next(bodies), b"%d" % random.getrandbits(20))
         sent += BURST
         producer.poll(0)
+        while acknowledged is not None and (left := started + sent / rate - time.monotonic()) > 0.001:
+            producer.poll(left)  # the wait of a record ends in its callback
         time.sleep(max(0, started + sent / rate - time.monotonic()))
     if unsent := producer.flush(TIMEOUT_S) + len(failures):
         sys.exit(f"{unsent} of {sent} records were not acknowledged: {failures[:1]}")

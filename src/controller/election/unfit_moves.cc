@@ -12,7 +12,10 @@ void give_way(const ControllerView& view, PartitionChanges& changes, const Topic
   const PartitionRegistration& partition = *topic.partition(which.partition);
   if (!partition.has_leader() || !partition.isr.contains(broker)) return;
   PartitionTarget target = changes.target(topic, which.partition, partition);
-  if (is_left_out(view, topic, which.partition, partition, broker))
+  // A slow leader can still hand over, and so its clients never find the partition without a leader.
+  const bool hands_over =
+      partition.leader == broker && partition.slack > 0 && view.degraded && view.degraded->is_slow(broker);
+  if (!hands_over && is_left_out(view, topic, which.partition, partition, broker))
     target.isr = partition.isr.without(broker);
   else if (partition.leader == broker && target.unfit(broker))
     target.election = Election::kPreferred;
