@@ -67,7 +67,8 @@ def run_once(subject: ClusterSubject, fault: Fault, variant: Variant) -> dict[st
         for client, producer in producers.items():
             samples = producer.finish()
             values[client.suffix] = p999(samples, began + SETTLED_S, began + FAULT_S)
-            notes.append(f"{fault.name}{variant.suffix}, {subject.name}, {client.title}: p99.9 of {p999(samples, began - CALM_S, began - 0.1):.1f} ms "
+            calm_ms = p999(samples, began - CALM_S, began - 0.1)
+            notes.append(f"{fault.name}{variant.suffix}, {subject.name}, {client.title}: p99.9 of {calm_ms:.1f} ms "
                          f"before the fault; {sum(s.wait_ms > 100 for s in samples if s.sent >= began):,} records above 100 ms during it.")
     return values
 

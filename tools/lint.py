@@ -61,7 +61,7 @@ def check_tests(findings):
     sleeps = re.compile(r"sleep_for|usleep\(|nanosleep|time\.sleep|this_thread::sleep")
     for path in list(SRC.rglob("*_test.cc")) + list((ROOT / "tests").rglob("*.py")):
         for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
-            if sleeps.search(line) and "polls a condition" not in line:
+            if sleeps.search(line) and "polls a condition" not in line and "the delay is the fault" not in line:
                 findings.append(f"{path.relative_to(ROOT)}:{number}: a test sleeps; wait for a condition")
 
 

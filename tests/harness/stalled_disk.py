@@ -26,7 +26,7 @@ static void pass_gate(int fd, const char *variable) {
   const char *prefix = getenv("STALL_PREFIX");
   if (readlink(link, path, sizeof path - 1) < 0 || strncmp(path, prefix, strlen(prefix)) != 0) return;
   const int gate = open(getenv(variable), O_RDONLY);
-  usleep(1000 * lseek(gate, 0, SEEK_END));
+  usleep(1000 * lseek(gate, 0, SEEK_END));  // the delay is the fault
   flock(gate, LOCK_SH);
   close(gate);
 }
