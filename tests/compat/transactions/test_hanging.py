@@ -38,6 +38,7 @@ def restart_with_shorter_logs(node, sizes):
 
 @pytest.mark.parametrize("shortened", [[STATE], ["out", OFFSETS]], ids=["state", "markers"])
 def test_a_power_loss_blocks_no_consumer_and_no_group_for_ever(context, shortened):
+    context.use_kafka_defaults()  # a synced log would not lose its end
     node = context.new_broker(ONE_SHARD).start()
     create_on(node, "out", [1], configs=KEPT)
     producer = RawProducer(node, "writer", "out")
@@ -59,6 +60,7 @@ def test_a_power_loss_blocks_no_consumer_and_no_group_for_ever(context, shortene
 
 
 def test_a_running_producer_cannot_commit_the_rest_of_an_aborted_transaction(context):
+    context.use_kafka_defaults()  # a synced log would not lose its end
     node = context.new_broker(ONE_SHARD).start()
     create_on(node, "out", [1], configs=KEPT)
     producer = RawProducer(node, "writer", "out")
