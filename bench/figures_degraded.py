@@ -19,7 +19,9 @@ RATE = 100
 LOAD_BEFORE_S = 3
 LONGEST_FAULT_S = 50  # below the clients' own limits
 LONGEST_ABSENCE_S = 70
-SHORT_TIMEOUTS = {LIBRDKAFKA: {"socket.timeout.ms": "5000"}, JAVA: {"request.timeout.ms": "5000"}}
+SHORT_TIMEOUTS = {LIBRDKAFKA: {"socket.timeout.ms": "5000"},
+                  JAVA: {"request.timeout.ms": "5000", "socket.connection.setup.timeout.ms": "2000",
+                         "socket.connection.setup.timeout.max.ms": "2000"}}
 LEADER, FOLLOWER = 2, 4
 
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from app_client import PRODUCERS, Application, Sample
 from figures import Figure, Runs, Setting, SharedRuns, notes
-from figures_cluster import PARTITIONS, ClusterSubject
+from figures_cluster import OPEN, PARTITIONS, ClusterSubject, _warm
 from figures_quorum import QUORUM, enable_feature, node_of_role
 from harness.half_dead import wait_until_out
 from harness.pauses import paused_repeatedly
@@ -45,12 +45,13 @@ def p999(samples: list[Sample], start: float, end: float) -> float:
     return statistics.quantiles([sample.wait_ms for sample in samples if start <= sample.sent < end], n=1000, method="inclusive")[-1]
 
 
-def run_once(subject: ClusterSubject, fault: Fault, variant: Variant) -> dict[str, float]:
+def run_once(setting: Setting, subject: ClusterSubject, fault: Fault, variant: Variant) -> dict[str, float]:
     """Only with slow syncs does the topic sync, because Kafka would not by default."""
     disks = {number: StalledDisk(node, node.data) for number, node in subject.cluster.brokers.items() if fault == SYNCS}
     with contextlib.ExitStack() as stack:
         stack.callback(subject.stop)
         subject.start()
+        _warm(setting, subject, OPEN)
         if variant.quorum:
             enable_feature(subject)
         subject.create("t", PARTITIONS, configs={"min.insync.replicas": "2"} | (QUORUM if variant.quorum else {})
@@ -74,7 +75,7 @@ def run_once(subject: ClusterSubject, fault: Fault, variant: Variant) -> dict[st
 
 
 def measure(fault: Fault, variant: Variant, setting: Setting) -> Runs:
-    return {name: [run_once(ClusterSubject(name, setting.folder / f"{fault.name}{variant.suffix}-{name}-{run}"), fault, variant)
+    return {name: [run_once(setting, ClusterSubject(name, setting.folder / f"{fault.name}{variant.suffix}-{name}-{run}"), fault, variant)
                    for run in range(vars(setting.options)["runs"])]
             for name in setting.brokers() if name == "moldau" or not variant.quorum}
 
