@@ -124,7 +124,7 @@ TEST_F(DescribeConfigsTest, AllKeysAreShownButInternalOnesThatAreNotSet) {
     return bench.ask(describe(type, name), 4).results.at(0).configs.size();
   };
   EXPECT_EQ(count(kOfTopic, "t"), 37u);    // neither internal.segment.bytes nor from.the.future
-  EXPECT_EQ(count(kOfBroker, "1"), 362u);  // 359 and two that are set
+  EXPECT_EQ(count(kOfBroker, "1"), 362u);  // 360 and two that are set
   EXPECT_EQ(count(kGroup, "nobody"), 21u);
   EXPECT_EQ(count(kMetrics, "none"), 3u);
   const auto empty_list = bench.ask(describe(kOfTopic, "t", {{}}), 4);

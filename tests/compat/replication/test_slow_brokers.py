@@ -113,5 +113,6 @@ def test_replicas_that_catch_up_and_many_new_partitions_move_no_leader(context):
             node.start()
             for topic in "t", "large":
                 three.cluster.in_sync(topic, 3, within=120)
-        moldau(three.cluster, "topic", "create", "wide", "--partitions", "10000", "--timeout", "55")
+        for number in range(5):
+            moldau(three.cluster, "topic", "create", f"wide{number}", "--partitions", "2000", "--timeout", "55")
         three.expect_no_verdict(CONTROL_S)
