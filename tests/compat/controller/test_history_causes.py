@@ -1,6 +1,5 @@
 """A partition's history names what has really moved its leader or its replicas."""
 import pytest
-from compat.healing.cases_lost_brokers import configure
 from harness import batches, bodies
 from harness.client import Connection
 from harness.cluster import Cluster
@@ -40,5 +39,6 @@ def test_history_names_a_demotion_an_election_a_degradation_and_healing(context,
         left = [each for each in moldau_json(other, "controller partition t 0")["transitions"] if each.get("before", {}).get("leader") == 1]
         assert left[-1]["cause"] == "degradation"
     first.kill9()
-    configure(cluster, enable="true", delay_ms=300)
+    moldau(other, "config", "alter", "broker", "default", "--set", "auto.heal.enable=true", "--set", "auto.heal.delay.ms=300",
+           "--set", "auto.heal.disk.percent=100")
     assert cause_of_last(other, "replicas", [4, 2, 3]) == "healing"
