@@ -42,7 +42,7 @@ class ThreeNodes(contextlib.ExitStack):
 
     def is_prompt(self):
         """Busy test machines delay some records, but a slow broker delays more than a quarter."""
-        return sorted(self.load.took_ms[-2000:])[1600] < 200
+        return len(self.load.took_ms) >= 2000 and sorted(self.load.took_ms[-2000:])[1600] < 200
 
     def expect_no_verdict(self, secs):
         with pytest.raises(NotInTime):
