@@ -5,16 +5,17 @@ import statistics
 import time
 from typing import NamedTuple
 
+import jit
 from app_client import PRODUCERS, Application, Sample
 from figures import Figure, Runs, Setting, SharedRuns, notes
-from figures_cluster import OPEN, PARTITIONS, ClusterSubject, _warm
+from figures_cluster import PARTITIONS, ClusterSubject
 from figures_quorum import QUORUM, enable_feature, node_of_role
 from harness.half_dead import wait_until_out
 from harness.pauses import paused_repeatedly
 from harness.stalled_disk import StalledDisk
 from harness.waiting import NotInTime
 
-RATE = 500  # of each producer
+RATE = 200  # of each producer; at 500, three Kafka nodes fall behind on two slow cores
 WARM_S, CALM_S, SETTLED_S, FAULT_S = 6, 8, 12, 32
 SYNC_MS = 300
 
@@ -51,13 +52,13 @@ def run_once(setting: Setting, subject: ClusterSubject, fault: Fault, variant: V
     with contextlib.ExitStack() as stack:
         stack.callback(subject.stop)
         subject.start()
-        _warm(setting, subject, OPEN)
         if variant.quorum:
             enable_feature(subject)
         subject.create("t", PARTITIONS, configs={"min.insync.replicas": "2"} | (QUORUM if variant.quorum else {})
                        | ({"flush.messages": "1"} if fault == SYNCS else {}))
         victim = node_of_role(subject, variant.controller)
         producers = {client: stack.enter_context(Application(client, subject.bootstrap, "t", RATE, 0)) for client in PRODUCERS}
+        jit.warm(setting, subject, time.sleep)
         time.sleep(WARM_S + CALM_S)
         began, values = time.time(), {}
         with disks[victim].slow_syncs(SYNC_MS) if fault == SYNCS else paused_repeatedly(subject.cluster.brokers[victim]):

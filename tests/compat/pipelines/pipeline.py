@@ -8,7 +8,10 @@ import threading
 import pytest
 
 from harness import rdkafka
+from harness.commands import moldau
 from harness.coordinators import coordinator
+from harness.half_dead import wait_until_out
+from harness.pauses import paused_repeatedly
 from harness.processes import Process, run
 from harness.waiting import wait_until
 from kafka import kafka
@@ -145,6 +148,22 @@ def kill_and_restart(cluster, broker, progress):
     wait_until_whole(cluster)
     progress()
     assert cluster.alive
+
+
+def slow_down_and_recover(cluster, topic, progress):
+    """Pauses a leader of `topic` again and again, until it is degraded. Afterwards it leads again."""
+    slow = cluster.in_sync(topic, 3)[0]["leader_id"]
+    with paused_repeatedly(cluster.brokers[slow]):
+        wait_until_out(cluster, topic, slow, PATIENCE_S, seen_by=slow % 3 + 1)
+        progress()
+    assert any(f"broker {slow} is degraded" in broker.log.read_text() for broker in cluster.brokers.values())
+
+    def leads_again():
+        moldau(cluster, "elect", "preferred", topic, check=False)
+        return any(partition["leader_id"] == slow for partition in cluster.partitions(topic).values())
+    wait_until(leads_again, PATIENCE_S, f"broker {slow} to lead again")
+    wait_until_whole(cluster)
+    progress()
 
 
 def wait_for_offsets(cluster, group, topic, count):

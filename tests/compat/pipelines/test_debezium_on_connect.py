@@ -2,7 +2,7 @@
 import json
 
 from clients.debezium import Database, Worker
-from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, kill_and_restart
+from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, kill_and_restart, slow_down_and_recover
 from harness.cluster import Cluster
 from harness.topics import knows
 from harness.waiting import wait_until
@@ -67,6 +67,7 @@ def test_debezium_on_connect_survives_kills(context):
         output.wait_for(len(shop.events) + STEPS_PER_COLUMN * ROWS_PER_STEP, changes.check, task_has_not_failed)
 
     progress()
+    slow_down_and_recover(cluster, TOPIC, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     (task,) = workers[0].status()["tasks"]

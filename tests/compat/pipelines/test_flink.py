@@ -5,7 +5,8 @@ import io
 import pytest
 
 from clients import clients
-from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key, kill_and_restart, wait_for_offsets
+from compat.pipelines.pipeline import (MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key,
+                                       kill_and_restart, slow_down_and_recover, wait_for_offsets)
 from harness import topics
 from harness.registry import registry_cluster
 from harness.venv import require
@@ -70,6 +71,7 @@ def test_flink_with_avro_survives_kills(context, naming):
     output = context.close_at_end(Reader(cluster, "totals"))
     start_flink(2)
     progress()
+    slow_down_and_recover(cluster, "totals", progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     kill_and_restart(cluster, registry_leader(), progress)

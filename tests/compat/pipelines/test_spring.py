@@ -2,7 +2,8 @@
 import pytest
 
 from clients import clients
-from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key, kill_and_restart, wait_for_offsets
+from compat.pipelines.pipeline import (MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key,
+                                       kill_and_restart, slow_down_and_recover, wait_for_offsets)
 from harness import rdkafka
 from harness.certificates import Authority
 from harness.cluster import Cluster
@@ -55,6 +56,7 @@ def test_spring_with_tls_and_scram_survives_kills(context, protocol):
             output.wait_for(count, orders.check, parcels.check, spring.check)
 
     progress()
+    slow_down_and_recover(cluster, "invoices", progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     spring.process.kill9()
