@@ -2,19 +2,32 @@
 
 #include <algorithm>
 
+#include "client/topics.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/call_registry.h"
 
 namespace moldau::registry {
 namespace {
 
+// It serves a mirror's copy of _schemas. Without that topic, the call would turn the registry on.
+bool has_standby_registry(client::Cluster& cluster) {
+  const std::string name(kSchemasTopic);
+  const auto topics = client::named_topics(cluster, {&name, 1});
+  if (!topics || topics->empty() || topics->front().error != ErrorCode::kNone) return false;
+  const auto reply = cluster.ask(protocol::CallRegistryRequest{.method = "GET", .target = "/schemas/types"});
+  return reply && reply->message.status == 200;
+}
+
 // A cluster that cannot be reached counts as having one, so that the error names the real cause.
 bool has_built_in_registry(client::Cluster& cluster) {
   const auto broker = cluster.reachable();
   const auto versions = broker ? cluster.versions_of(*broker) : std::unexpected(broker.error());
-  return !versions || std::ranges::any_of((**versions)->finalized_features, [](const auto& feature) {
+  const auto is_on = [](const auto& feature) {
     return feature.name == protocol::feature_of_own_api(protocol::CallRegistryRequest::kApiKey) &&
            feature.max_version_level > 0;
-  });
+  };
+  return !versions || std::ranges::any_of((**versions)->finalized_features, is_on) ||
+         has_standby_registry(cluster);
 }
 
 http::ClientResult call_through(client::Cluster& cluster, const http::ClientRequest& request) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "metadata/schemas_topic.h"
+#include "replication/partition/partitions.h"
 
 namespace moldau::registry {
 namespace {
@@ -37,7 +38,15 @@ Registry::Registry(Parts parts)
                p_.self,
                p_.may_turn_on,
                [this](ports::RegistryCall call, Done done) { serve_here(std::move(call), std::move(done)); },
-               setter_of(of_takeover_)}) {}
+               setter_of(of_takeover_)}) {
+  for (size_t i = 0; i < p_.partitions.lanes(); ++i)
+    standbys_.push_back(std::make_unique<StandbyStore>(p_.runtime, p_.partitions.lane(i)));
+}
+
+void Registry::clear_standbys() {
+  for (size_t i = 0; i < standbys_.size(); ++i)
+    p_.partitions.lane(i).lane().run([&standby = *standbys_[i]] { standby.clear(); });
+}
 
 std::function<void(std::string)> Registry::setter_of(std::string& problem) {
   return [&home = p_.runtime.control_lane(), &problem](std::string text) {
@@ -53,7 +62,9 @@ void Registry::apply(const ImageChange& change) {
   else if (follows_topic_)
     shards_.apply({std::make_shared<const ClusterImage>(), change.delta});
   follows_topic_ = is_on;
-  const bool is_due = p_.may_turn_on && !is_on && change.image->topic(kSchemasTopic) != nullptr;
+  const bool stands_by = is_standby(*change.image);
+  if (std::exchange(was_standby_, stands_by) && !stands_by) clear_standbys();
+  const bool is_due = p_.may_turn_on && !is_on && !stands_by && change.image->topic(kSchemasTopic) != nullptr;
   if (std::exchange(is_takeover_due_, is_due) != is_due && has_started_) start();
 }
 
@@ -66,6 +77,7 @@ void Registry::close() {
   has_started_ = false;
   lane_.run([this] { router_.close(); });
   shards_.close([] {});
+  clear_standbys();
 }
 
 std::vector<std::string> Registry::problems() const {
@@ -83,6 +95,18 @@ void Registry::execute(ports::RegistryCall call, Done done) {
 
 void Registry::serve_here(ports::RegistryCall call, Done done) {
   Permissions permissions = call.client ? p_.permissions_of(lane_, *call.client) : Permissions();
+  if (const ClusterImage& image = p_.images.current(lane_); is_standby(image)) {
+    const TopicPartition schemas{image.topic(kSchemasTopic)->id, PartitionId(0)};
+    const size_t lane = p_.partitions.lane_of(schemas);
+    Done back = [&home = lane_, done = std::move(done)](Result<ports::RegistryReply> reply) mutable {
+      home.run([done = std::move(done), reply = std::move(reply)]() mutable { done(std::move(reply)); });
+    };
+    return p_.partitions.lane(lane).lane().run([&standby = *standbys_[lane], schemas, call = std::move(call),
+                                                permissions = std::move(permissions),
+                                                back = std::move(back)]() mutable {
+      standby.execute(schemas, std::move(call), std::move(permissions), std::move(back));
+    });
+  }
   shards_.start<ports::RegistryReply>(
       lane_, shards_.place_of(lane_, ""),
       [call = std::move(call), permissions = std::move(permissions)](

@@ -6,6 +6,7 @@
 #include "ports/images.h"
 #include "registry/driver/hosted_store.h"
 #include "registry/driver/registry_router.h"
+#include "registry/driver/standby_store.h"
 
 namespace moldau::registry {
 
@@ -38,6 +39,7 @@ class Registry final : public ports::RegistryPort {
 
  private:
   void serve_here(ports::RegistryCall call, Done done);
+  void clear_standbys();
   std::function<void(std::string)> setter_of(std::string& problem);
 
   const Parts p_;
@@ -46,6 +48,8 @@ class Registry final : public ports::RegistryPort {
   bool has_started_ = false;
   bool follows_topic_ = false;
   bool is_takeover_due_ = false;
+  bool was_standby_ = false;
+  std::vector<std::unique_ptr<StandbyStore>> standbys_;  // by lane
   CoordinatorRuntime<HostedStore> shards_;
   RegistryRouter router_;
 };

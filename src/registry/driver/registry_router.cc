@@ -7,6 +7,7 @@
 #include "metadata/schemas_topic.h"
 #include "protocol/messages/call_registry.h"
 #include "registry/driver/replies.h"
+#include "registry/driver/standby_store.h"
 
 namespace moldau::registry {
 namespace {
@@ -67,7 +68,7 @@ void RegistryRouter::continue_takeover() {
   if (!lifetime_.watch().alive()) return;
   const bool has_topic = image().topic(kSchemasTopic) != nullptr;
   const bool is_ready = has_topic && is_registry_on(image());
-  if (is_ready) is_called_ = false;
+  if (is_ready || is_standby(image())) is_called_ = false;
   p_.on_obstacle(is_due_ || is_called_ ? takeover_.obstacle() : "");
   if (!is_due_ && !is_called_) return takeover_timer_.cancel();
   // This lane gets each image a little after the caller of set_takeover_due().
@@ -90,7 +91,7 @@ void RegistryRouter::attempt(Pending pending) {
     return pending.done(reply_of(
         {Code::kOff,
          "The schema registry is off. To turn it on, set moldau.schema.registry.listener on the brokers."}));
-  if (!is_registry_on(image()) || !topic) {
+  if (!topic || (!is_registry_on(image()) && !is_standby(image()))) {
     std::exchange(is_called_, true) ? takeover_.advance() : continue_takeover();
     return retry_later(std::move(pending), takeover_.obstacle().empty() ? "The schema registry is starting."
                                                                         : takeover_.obstacle());
