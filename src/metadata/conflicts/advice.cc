@@ -6,9 +6,10 @@ namespace moldau {
 namespace {
 
 // An unclean election does not wait for absent replicas, which then truncate to the winner's log.
-std::string warning_of_other_replicas(const PartitionRegistration& partition, BrokerId broker) {
-  const ReplicaList others =
-      partition.replicas.where([&](int32_t id) { return id >= 0 && id != broker.value; });
+std::string warning_of_other_replicas(const ClusterImage& image, const PartitionRegistration& partition,
+                                      BrokerId broker) {
+  const ReplicaList others = partition.replicas.where(
+      [&](int32_t id) { return id >= 0 && id != broker.value && !image.is_active(BrokerId(id)); });
   if (others.empty()) return "";
   return fmt::format(
       "Wait until broker {} {}: this replica is then copied if theirs is complete. "
@@ -31,23 +32,23 @@ std::string describe_conflict(std::string_view topic, PartitionId index,
       unclean_election_command(topic, index));
 }
 
-std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker,
-                                 const PartitionRegistration& partition) {
+std::string describe_missing_log(const ClusterImage& image, std::string_view topic, PartitionId index,
+                                 BrokerId broker, const PartitionRegistration& partition) {
   return fmt::format(
       "{}-{} is offline: broker {} has started without its log. Stop the broker, mount or restore the log "
       "directory, and start it. A log that was created while a disk was not mounted lies under its "
       "mount point. {}To give the log up, run `{}`",
-      topic, index.value, broker.value, warning_of_other_replicas(partition, broker),
+      topic, index.value, broker.value, warning_of_other_replicas(image, partition, broker),
       unclean_election_command(topic, index));
 }
 
-std::string describe_outdated_log(std::string_view topic, PartitionId index, BrokerId broker,
-                                  const PartitionRegistration& partition) {
+std::string describe_outdated_log(const ClusterImage& image, std::string_view topic, PartitionId index,
+                                  BrokerId broker, const PartitionRegistration& partition) {
   return fmt::format(
       "{}-{} is offline: broker {} has a log, but may have a later one in a log directory that it lacks "
       "now. Restart the broker with that directory; it may lie under a mount point. {}To give the later "
       "log up, run `{}`",
-      topic, index.value, broker.value, warning_of_other_replicas(partition, broker),
+      topic, index.value, broker.value, warning_of_other_replicas(image, partition, broker),
       unclean_election_command(topic, index));
 }
 

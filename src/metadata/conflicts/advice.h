@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "metadata/partition_registration.h"
+#include "metadata/cluster_image.h"
 
 namespace moldau {
 
@@ -11,9 +11,9 @@ std::string unclean_election_command(std::string_view topic, PartitionId index);
 // `partition` has a leader, and replicas in conflict.
 std::string describe_conflict(std::string_view topic, PartitionId index,
                               const PartitionRegistration& partition);
-std::string describe_missing_log(std::string_view topic, PartitionId index, BrokerId broker,
-                                 const PartitionRegistration& partition);
-std::string describe_outdated_log(std::string_view topic, PartitionId index, BrokerId broker,
-                                  const PartitionRegistration& partition);
+std::string describe_missing_log(const ClusterImage& image, std::string_view topic, PartitionId index,
+                                 BrokerId broker, const PartitionRegistration& partition);
+std::string describe_outdated_log(const ClusterImage& image, std::string_view topic, PartitionId index,
+                                  BrokerId broker, const PartitionRegistration& partition);
 
 }  // namespace moldau
