@@ -24,7 +24,7 @@ set(EXTERNAL_sim_io ${STATIC_crypto})
 
 # With their subfolders.
 set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health mirror_driver server client formats registry operations cli console cmd)
-set(WARM_FOLDERS admin config controller coordinator mirror object_store raft tiered share/letters security/audit security/sasl security/tls
+set(WARM_FOLDERS admin backup config controller coordinator mirror object_store raft tiered share/letters security/audit security/sasl security/tls
     api/admin api/audit api/cluster api/groups api/security api/share_state api/transactions
     log/load log/manifest log/node_state log/removed log/repair log/retention log/tier
     metadata/backup metadata/conflicts metadata/lifecycle metadata/replay metadata/security
@@ -40,7 +40,7 @@ endif()
 list(JOIN cold_paths "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner mirror formats/avro)
+set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner mirror backup formats/avro)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 include(cmake/compiling.cmake)
 include(GoogleTest)

@@ -278,6 +278,24 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Error"}
+  /deleted-topics:
+    get:
+      operationId: listDeletedTopics
+      summary: The deleted topics that can be undeleted and that the user may describe, by name.
+      responses:
+        "200": {description: The topics, content: {application/json: {schema: {$ref: "#/components/schemas/DeletedTopicList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /deleted-topics/undelete:
+    post:
+      operationId: undeleteTopic
+      summary: Bring a deleted topic back. It needs consent to replace a topic with that name, or if logs are missing.
+      x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/yes"}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Undeletion"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
   /topics/{topic}:
     parameters: [{$ref: "#/components/parameters/topic"}]
     get:
@@ -996,6 +1014,31 @@ components:
               offline: {type: boolean}
               moving: {enum: [adding, removing, null], description: Null also if the user may not list reassignments.}
               lag: {type: [integer, "null"], description: Records behind the leader.}
+    DeletedTopicList:
+      type: object
+      required: [topics, retention_ms, warnings]
+      properties:
+        topics:
+          type: array
+          items:
+            type: object
+            required: [name, topic_id, deleted_ms, expires_ms, partitions, missing_partitions, size_bytes]
+            properties:
+              name: {type: string}
+              topic_id: {type: string}
+              deleted_ms: {type: integer}
+              expires_ms: {type: integer}
+              partitions: {type: integer}
+              missing_partitions: {type: integer, description: Those of which no running broker keeps a complete log.}
+              size_bytes: {type: [integer, "null"]}
+        retention_ms: {type: integer, description: For how long a topic that is deleted now is kept.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    Undeletion:
+      type: object
+      required: [name, topic_id]
+      properties:
+        name: {type: string}
+        topic_id: {type: string}
     PartitionCount:
       type: object
       required: [count]

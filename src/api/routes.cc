@@ -2,9 +2,11 @@
 #include <array>
 
 #include "api/admin/alter_configs.h"
+#include "api/admin/backup_requests.h"
 #include "api/admin/call_registry.h"
 #include "api/admin/client_quotas.h"
 #include "api/admin/delete_records.h"
+#include "api/admin/deleted_topics.h"
 #include "api/admin/describe_configs.h"
 #include "api/admin/describe_log_dirs.h"
 #include "api/admin/describe_mirror.h"
@@ -48,6 +50,7 @@
 #include "protocol/messages/allocate_producer_ids.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_deleted_topic.h"
 #include "protocol/messages/alter_mirror.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/alter_partition_reassignments.h"
@@ -63,6 +66,7 @@
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/consumer_group_heartbeat.h"
 #include "protocol/messages/controller_registration.h"
+#include "protocol/messages/copy_batches.h"
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/create_partitions.h"
@@ -78,6 +82,7 @@
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_delegation_token.h"
+#include "protocol/messages/describe_deleted_topics.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/describe_mirror.h"
@@ -97,6 +102,7 @@
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/get_telemetry_subscriptions.h"
 #include "protocol/messages/heartbeat.h"
+#include "protocol/messages/hold_commits.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/initialize_share_group_state.h"
@@ -108,6 +114,7 @@
 #include "protocol/messages/list_partition_reassignments.h"
 #include "protocol/messages/list_transactions.h"
 #include "protocol/messages/metadata.h"
+#include "protocol/messages/note_markers.h"
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_delete.h"
 #include "protocol/messages/offset_fetch.h"
@@ -242,6 +249,10 @@ constexpr auto broker_routes() {
       {protocol::AlterMirrorRequest::kApiKey, handle_controller_command, kAltersCluster},
       {protocol::DescribeMirrorRequest::kApiKey, handle_describe_mirror, kInHandler},
       {protocol::CallRegistryRequest::kApiKey, handle_call_registry, kInHandler, true},
+      {protocol::AlterDeletedTopicRequest::kApiKey, handle_controller_command, kInPlanner},
+      {protocol::DescribeDeletedTopicsRequest::kApiKey, handle_describe_deleted_topics, kInHandler},
+      {protocol::HoldCommitsRequest::kApiKey, handle_hold_commits, kInHandler},
+      {protocol::CopyBatchesRequest::kApiKey, handle_copy_batches, kAltersCluster},
   });
 }
 
@@ -296,6 +307,8 @@ constexpr auto controller_routes() {
       {protocol::UnregisterControllerRequest::kApiKey, handle_controller_command, kAltersCluster},
       {protocol::AlterMirrorRequest::kApiKey, handle_controller_command, kAltersCluster},
       {protocol::ReportMirrorRequest::kApiKey, handle_controller_command, kBetweenNodes},
+      {protocol::AlterDeletedTopicRequest::kApiKey, handle_controller_command, kInPlanner},
+      {protocol::NoteMarkersRequest::kApiKey, handle_controller_command, kBetweenNodes},
   });
 }
 

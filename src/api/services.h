@@ -34,6 +34,7 @@ class Collector;
 }
 
 namespace moldau::ports {
+class KeptLogsPort;
 class MirrorsPort;
 class RegistryPort;
 class UnreadAgesPort;
@@ -118,6 +119,7 @@ struct Services {
   std::shared_ptr<TopicUses> topic_uses = nullptr;  // null: reads and writes are not audited
   std::set<std::string> own_users = {};             // with whose passwords this node logs in to others
   std::string console_link = {};                    // empty: the console is off
+  ports::KeptLogsPort* kept_logs = nullptr;         // null: this node is no broker
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.
   ports::ControllerPort& controller_for(protocol::ListenerKind kind) {

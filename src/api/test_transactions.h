@@ -19,6 +19,7 @@ class TestTransactions final : public ports::TransactionsPort {
   void add_partitions(io::Lane& /*from*/, AddPartitions request, ports::ErrorsDone done) override {
     done(std::vector(request.partitions.size(), error));
   }
+  void hold_commits(io::Lane& /*from*/, bool /*hold*/, io::Task done) override { done(); }
   void end_transaction(io::Lane& /*from*/, EndTransaction /*request*/, ports::ProducerDone done) override {
     done(fail(error));
   }

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "cli/commands.h"
+#include "cli/undelete/deletion_actions.h"
 #include "client/topics.h"
 #include "operations/admin/config_keys.h"
 #include "operations/admin/configs.h"
@@ -129,10 +130,11 @@ ReplicaUsage sizes_with_warnings(Session& session) {
 }
 
 struct TopicListOptions {
-  bool exclude_internal = false, sizes = false;
+  bool exclude_internal = false, sizes = false, deleted = false;
 };
 
 Status list(Session& session, const TopicListOptions& options) {
+  if (options.deleted) return list_deleted_topics(session);
   TRY_ASSIGN(const auto topics, all_topics(session.cluster));
   const TopicSummaries summaries = summarize_topics(
       session.cluster, topics, options.sizes ? std::optional(session.cluster.timeout()) : std::nullopt);
@@ -276,7 +278,7 @@ Status describe(Session& session, const DescribeOptions& options) {
   return {};
 }
 
-// ---- alter, delete
+// ---- alter
 
 struct AlterOptions {
   std::vector<std::string> names;
@@ -308,33 +310,6 @@ Status alter(Session& session, const AlterOptions& options) {
                                names_phrase("topic", grown), count_phrase(options.partitions, "partition")),
                    table);
   if (options.dry_run) session.note_dry_run();
-  return {};
-}
-
-struct DeleteOptions {
-  std::vector<std::string> names;
-  bool if_exists = false, yes = false;
-};
-
-Status remove(Session& session, const DeleteOptions& options) {
-  TRY(session.allow(losses_by_deletion(options.names), options.yes));
-  std::vector<std::pair<std::string, Uuid>> wanted;
-  for (const std::string& name : options.names) wanted.emplace_back(name, Uuid());
-  TRY_ASSIGN(const auto outcomes, delete_topics(session.cluster, wanted));
-  Table table{"topics", {"topic"}, {}};
-  std::vector<std::string> deleted;
-  for (const TopicOutcome& topic : outcomes) {
-    if (topic.is(ErrorCode::kUnknownTopicOrPartition) && options.if_exists) continue;
-    if (topic.error_code != 0)
-      session.failed(answer_error(topic.name, topic.error_code, topic.error_message));
-    else
-      table.rows.push_back({deleted.emplace_back(topic.name)});
-  }
-  wait_until_shown(session.cluster, deleted, is_unknown);
-  session.conclude(fmt::format("Deleted {}.", names_phrase("topic", deleted)), table);
-  if (deleted.empty() && session.exit_code == kDone)
-    session.conclude(fmt::format("Nothing was changed: the cluster does not have {}.",
-                                 names_phrase("topic", options.names)));
   return {};
 }
 
@@ -385,14 +360,11 @@ void add_topic_actions(CommandLine& line) {
   list_app.add_flag("--exclude-internal", listed->exclude_internal,
                     "omit internal topics such as __consumer_offsets");
   list_app.add_flag("--sizes", listed->sizes, "also show the bytes on disk, the largest topic first");
+  list_app.add_flag("--deleted", listed->deleted, "show the deleted topics that can be undeleted instead")
+      ->excludes("--exclude-internal", "--sizes");
   add_describe(line);
   add_alter(line);
-  auto options = std::make_shared<DeleteOptions>();
-  CLI::App& app = line.add("delete", "delete topics and their records",
-                           [options](Session& s) { return remove(s, *options); });
-  app.add_option("TOPIC", options->names, "topic names")->required();
-  app.add_flag("--if-exists", options->if_exists, "do not fail if a topic does not exist");
-  app.add_flag("-y,--yes", options->yes, "also delete internal topics; a script needs this for them");
+  add_topic_deletion_actions(line);
 }
 
 }  // namespace moldau::cli

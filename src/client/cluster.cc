@@ -7,6 +7,7 @@
 
 #include "base/backoff.h"
 #include "protocol/frame.h"
+#include "protocol/messages/alter_deleted_topic.h"
 #include "protocol/messages/alter_mirror.h"
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/describe_cluster.h"
@@ -36,7 +37,7 @@ bool is_repeatable(int16_t key) {
       protocol::MetadataRequest::kApiKey,        protocol::FindCoordinatorRequest::kApiKey,
       protocol::InitProducerIdRequest::kApiKey,  protocol::DescribeClusterRequest::kApiKey,
       protocol::DescribeConfigsRequest::kApiKey, protocol::ListPartitionReassignmentsRequest::kApiKey,
-      protocol::AlterMirrorRequest::kApiKey};
+      protocol::AlterMirrorRequest::kApiKey,     protocol::AlterDeletedTopicRequest::kApiKey};
   return std::ranges::find(kRepeatable, static_cast<ApiKey>(key)) != std::end(kRepeatable);
 }
 

@@ -60,6 +60,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cli::mirror_command());
   clients.push_back(cmd::metadata_command());
   clients.push_back(cmd::tier_command());
+  clients.push_back(cmd::backup_command());
   clients.push_back(cli::apply_command());
   clients.push_back(cli::export_command());
   clients.push_back(cli::debug_command());

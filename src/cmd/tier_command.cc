@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "cli/backup/backup_actions.h"
 #include "cli/tier/tier_actions.h"
 #include "cmd/read_node_options.h"
 
@@ -12,6 +13,20 @@ Result<config::TierOptions> read_tier_file(const cli::TierFile& file, std::vecto
   for (char** variable = environ; *variable != nullptr; ++variable)
     configuration.environment.emplace_back(*variable);
   return read_tier_configuration(configuration, warnings);
+}
+
+cli::ClientCommand backup_command() {
+  // A broker's variables would name the store of its tiered storage.
+  constexpr cli::TierFileReader kReadFile = [](const cli::TierFile& file,
+                                               std::vector<std::string>& warnings) {
+    return read_tier_configuration({file.path, file.overrides}, warnings);
+  };
+  return {"backup", "back a running cluster up, and restore it to a point in time",
+          [](cli::CommandLine& line) {
+            cli::add_backup_run(line, kReadFile);
+            cli::add_backup_views(line, kReadFile);
+            cli::add_backup_restores(line, kReadFile);
+          }};
 }
 
 cli::ClientCommand tier_command() {

@@ -25,8 +25,8 @@ TEST(Keys, EveryTableIsSortedAndEveryDefaultIsValid) {
         EXPECT_TRUE(find(broker_keys(), synonym.key)) << synonym.key;
     }
   }
-  EXPECT_EQ(broker_keys().size(), 436u) << "379 of Apache Kafka, two of its authorizer, and ours";
-  EXPECT_EQ(topic_keys().size(), 41u);
+  EXPECT_EQ(broker_keys().size(), 437u) << "379 of Apache Kafka, two of its authorizer, and ours";
+  EXPECT_EQ(topic_keys().size(), 42u);
 }
 
 TEST(Keys, DocumentationBelongsToTheTableAndNamesKeysWithoutEffect) {

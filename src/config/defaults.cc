@@ -13,6 +13,7 @@ constexpr std::array kOwnDefaults{
     OwnDefault{"default.replication.factor", "3"},
     OwnDefault{kMinIsr, "2"},
     OwnDefault{"log.flush.interval.messages", "1"},
+    OwnDefault{"moldau.deleted.topic.retention.ms", "86400000"},
     OwnDefault{"share.auto.offset.reset", "earliest"},
     OwnDefault{"share.isolation.level", "read_committed"},
     OwnDefault{"group.share.delivery.backoff.ms", "1000"},

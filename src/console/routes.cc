@@ -55,6 +55,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/topics/{topic}/records/formats", get_record_formats, kRestricted},
     {"POST", "/topics/{topic}/records/trim/preview", preview_trim},
     {"POST", "/topics/{topic}/records/trim", trim_records, kRestricted},
+    {"GET", "/deleted-topics", list_deleted_topics},
+    {"POST", "/deleted-topics/undelete", undelete_topic, kRestricted},
     {"GET", "/groups", list_groups},
     {"GET", "/group", get_group},
     {"DELETE", "/group", delete_group, kRestricted},

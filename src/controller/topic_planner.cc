@@ -13,6 +13,8 @@
 #include "controller/under_replicated.h"
 #include "metadata/backup/topic_restore.h"
 #include "metadata/topic_names.h"
+#include "mirror/settings.h"
+#include "mirror/topic_mark.h"
 #include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
 #include "protocol/metadata/producer_ids_record.h"
@@ -131,6 +133,7 @@ class Creation {
       if (topic.restore.finish || view_.image.topic(topic.restore.topic_id)) return continue_restore(topic);
     }
     TRY(check_name(topic.name));
+    TRY_ASSIGN(const auto mark, mark_of_copy(topic));
     TRY_ASSIGN(const TopicConfigs configs, check_configs(topic));
     if (is_restore(topic) && !is_tiered(configs))
       return invalid_config("A restored topic needs remote.storage.enable=true.");
@@ -144,13 +147,33 @@ class Creation {
     TRY(access_.charge(partitions.size()));
     const Uuid id = is_restore(topic) ? topic.restore.topic_id : new_topic_id();
     for (PartitionRegistration& partition : partitions)
-      partition.leader_epoch = is_restore(topic) ? LeaderEpoch(topic.restore.leader_epoch) : first_epoch_;
+      partition.leader_epoch = mark                ? mark->base_epoch
+                               : is_restore(topic) ? LeaderEpoch(topic.restore.leader_epoch)
+                                                   : first_epoch_;
     add_records(topic.name, id, configs, partitions);
+    if (mark) add_config_record(plan_.records, {ConfigType::kTopic, topic.name}, kMirrorKey, mark->text());
     if (is_restore(topic)) begin_restore(topic);
     if (has_replica_goal(view_, topic) && std::ssize(partitions.front().replicas) < kDefaultReplicas)
       growing_.push_back(id);
     add_result(topic.name, id, configs, partitions);
     return {};
+  }
+
+  // For a topic that a restore from a backup will fill.
+  Result<std::optional<mirror::TopicMark>> mark_of_copy(
+      const CreateTopicsRequest::CreatableTopic& topic) const {
+    if (topic.copy.mirror.empty()) return std::nullopt;
+    if (!TopicAccess::allows(access_.restore, topic.name))
+      return fail(ErrorCode::kClusterAuthorizationFailed, "A restore needs ALTER on the cluster.");
+    const mirror::Settings settings = mirror::read_mirrors(view_.image)[std::string(topic.copy.mirror)];
+    if (!settings.is_restore() || !settings.adds_topics())
+      return invalid_request("The mirror of the restore does not exist, or has stopped.");
+    if (is_restore(topic) || is_internal_topic(topic.name) || topic.copy.leader_epoch > INT32_MAX / 2)
+      return invalid_request("This topic cannot be restored from a backup.");
+    return mirror::TopicMark{.mirror = std::string(topic.copy.mirror),
+                             .source_id = topic.copy.source_topic_id,
+                             .base_epoch = mirror::base_epoch_above(topic.copy.leader_epoch),
+                             .since_ms = view_.image.last_timestamp()};
   }
 
   static bool is_restore(const CreateTopicsRequest::CreatableTopic& topic) {

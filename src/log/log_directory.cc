@@ -20,6 +20,8 @@ constexpr std::string_view kRemoteIndexCache =
     "remote-log-index-cache";  // of tiered storage, not a partition
 // An empty file that turns a further deletion into -stray. Every broker removes such a name when it loads the log.
 constexpr std::string_view kDeletionMark = "/partition.deleted";
+// An empty file in a kept log that was closed. The next load removes it.
+constexpr std::string_view kClosedMark = "/closed.deleted";
 constexpr size_t kLongestName = 255;
 constexpr CheckpointKind kCheckpoints[] = {CheckpointKind::kRecoveryPoint, CheckpointKind::kHighWatermark,
                                            CheckpointKind::kLogStart, CheckpointKind::kCleaner};
@@ -99,6 +101,18 @@ std::string partition_directory_name(std::string_view topic, PartitionId partiti
       "-" + std::to_string(partition.value) + "." + hex(id) + std::string(suffix_of(kind));
   const bool may_be_cut = kind != LogDirectoryKind::kFuture;
   return std::string(may_be_cut ? topic.substr(0, kLongestName - tail.size()) : topic) + tail;
+}
+
+int64_t bytes_of_log_directory(io::FileSystem& files, const std::string& path) {
+  int64_t bytes = 0;
+  for (const io::DirectoryEntry& entry : files.list(path).value_or(std::vector<io::DirectoryEntry>()))
+    bytes += files.status(path + "/" + entry.name).value_or(io::FileStatus{}).size;
+  return bytes;
+}
+
+bool FoundLog::is_kept() const {
+  return parsed.kind == LogDirectoryKind::kDelete && topic_id &&
+         name.ends_with("." + hex(*topic_id) + std::string(kDeleteSuffix));
 }
 
 io::IoStatus remove_in_place(io::FileSystem& files, const std::string& directory) {
@@ -303,7 +317,7 @@ Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen h
   const auto find = [&](CheckpointKind kind) -> std::optional<Offset> {
     const OffsetCheckpoint& offsets = checkpoint(kind);
     const auto at = offsets.find(key);
-    if (at == offsets.end() || at->second.value < 0) return std::nullopt;
+    if (which.was_kept || at == offsets.end() || at->second.value < 0) return std::nullopt;
     return at->second;
   };
   how.directory = path_of(which.name);
@@ -311,8 +325,10 @@ Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen h
   how.log_start = find(CheckpointKind::kLogStart).value_or(Offset(0));
   how.recovery_point = find(CheckpointKind::kRecoveryPoint);
   how.cleaned_to = find(CheckpointKind::kCleaner);
-  how.clean_shutdown = clean_shutdown_;
-  if (const auto end = journal_.ends.find(which.name); end != journal_.ends.end())
+  how.clean_shutdown = which.was_kept
+                           ? files_.exists(how.directory + std::string(kClosedMark)).value_or(false)
+                           : clean_shutdown_;
+  if (const auto end = journal_.ends.find(which.name); end != journal_.ends.end() && !which.was_kept)
     how.journaled_end = end->second.offset;
   auto log = Log::open(files_, logger_, how);
   const bool was_stopped = !log && how.progress && !how.progress({});
@@ -342,6 +358,28 @@ Result<std::string> LogDirectory::rename(const std::string& name, LogDirectoryKi
   if (to == LogDirectoryKind::kDelete)
     (void)files_.open(path_of(renamed).append(kDeletionMark), io::OpenMode::kCreate);
   return renamed;
+}
+
+Result<std::string> LogDirectory::keep(const std::string& name, Uuid topic_id, bool was_closed) {
+  TRY_ASSIGN(std::string kept, rename(name, LogDirectoryKind::kDelete, topic_id));
+  if (was_closed) (void)files_.open(path_of(kept).append(kClosedMark), io::OpenMode::kCreate);
+  return kept;
+}
+
+Status LogDirectory::move_back(const std::string& kept, const std::string& name) {
+  (void)files_.remove(path_of(kept).append(kDeletionMark));
+  auto done = files_.rename(path_of(kept), path_of(name));
+  if (done) done = files_.sync_dir(root_);
+  // Without a descriptor for the sync, a crash may bring the old name back, and the next start moves it again.
+  if (!done && done.error().kind != io::IoError::Kind::kTooMany)
+    return std::unexpected(broken("rename " + kept, done.error()));
+  return {};
+}
+
+Status LogDirectory::drop_kept(const std::string& kept) {
+  const auto done = remove_in_place(files_, path_of(kept));
+  if (done || done.error().kind == io::IoError::Kind::kNotFound) return {};
+  return std::unexpected(broken("remove " + kept, done.error()));
 }
 
 Status LogDirectory::remove_unfinished(const std::string& name, Shortage& shortage) {

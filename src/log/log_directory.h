@@ -49,11 +49,18 @@ std::string partition_directory_name(std::string_view topic, PartitionId partiti
 // Blocking. Removes a partition's directory for whose -delete name a full disk has no space.
 io::IoStatus remove_in_place(io::FileSystem& files, const std::string& directory);
 
+// Blocking. Files that cannot be read count as empty.
+int64_t bytes_of_log_directory(io::FileSystem& files, const std::string& path);
+
 struct FoundLog {
   std::string name;  // of the directory
   PartitionDirectoryName parsed;
   std::optional<Uuid> topic_id;  // from partition.metadata
   std::string topic_id_problem;  // why there is none although there is a file; empty: no problem
+  bool was_kept = false;         // it has come back from a deletion, so no file outside it is about it
+
+  // The log of a deleted topic that may come back: a -delete directory whose name has its topic id.
+  bool is_kept() const;
 };
 
 struct NewLog {
@@ -105,6 +112,11 @@ class LogDirectory {
   // Renames a partition's directory, durably; returns the new name. The caller tells the log by Log::on_renamed.
   // A directory that is to be deleted, and whose new name a full disk has no space for, is removed at once.
   Result<std::string> rename(const std::string& name, LogDirectoryKind to, Uuid random_id);
+  // Like rename() to -delete, for a log that is_kept() afterwards. `was_closed`: its files need no recovery.
+  Result<std::string> keep(const std::string& name, Uuid topic_id, bool was_closed);
+  // Gives a kept log its partition's name again, durably.
+  Status move_back(const std::string& kept, const std::string& name);
+  Status drop_kept(const std::string& kept);  // what a crash leaves of it is no longer kept
   // Removes what a create() that failed may have left. May run beside other calls, as create() may.
   Status remove_unfinished(const std::string& name, Shortage& shortage);
   Status remove(const std::string& name);  // with everything in it; fine if it isn't there

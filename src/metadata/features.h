@@ -54,7 +54,7 @@ inline constexpr int16_t kClusterIdRecordType = 1000;
 // The levels of moldau.version. A node registers with the highest one that it supports, and Apache Kafka's nodes with none.
 inline constexpr int16_t kMoldauVersion = 1;     // the first that runs at kMoldauMetadataVersion
 inline constexpr int16_t kLastReleaseLevel = 9;  // of release 0.5; the controller refuses nodes below it
-inline constexpr int16_t kThisReleaseLevel = 9;
+inline constexpr int16_t kThisReleaseLevel = 10;
 
 // A broker registers with it if it has a store for tiered storage. Never finalized.
 inline constexpr std::string_view kTieredStoreFeature = "moldau.tiered.store";

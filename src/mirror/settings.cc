@@ -99,7 +99,7 @@ Status validate_setting(std::string_view key, std::string_view value) {
     if (number > 0 && number <= largest) return {};
     return invalid_config(fmt::format("{} must be a number from 1 to {}.", key, largest));
   }
-  if (key == kSourceClusterId) return {};
+  if (key == kSourceClusterId || key == kSourcePoint) return {};
   if (!key.starts_with(kTopicConfigPrefix))
     return invalid_config(fmt::format("A mirror has no setting {}.", key));
   key.remove_prefix(kTopicConfigPrefix.size());

@@ -25,6 +25,8 @@ inline constexpr std::string_view kTopicConfigPrefix = "config.";
 inline constexpr std::string_view kStoppedPrefix =
     "stopped.";  // of a topic that stays out, even if it is deleted here
 inline constexpr std::string_view kSourceClusterId = "source.cluster.id";
+// The point of a restore. No broker reads such a source: `moldau backup restore` sends the batches.
+inline constexpr std::string_view kSourcePoint = "source.backup.point";
 inline constexpr std::string_view kMirrorState = "state";  // of the last command for all topics
 
 // Selects names by two lists of regular expressions.
@@ -48,6 +50,7 @@ struct Settings {
   NameFilter topics() const;           // the same without those that have stopped
   NameFilter groups() const { return {get(kGroupsInclude, ".*"), get(kGroupsExclude)}; }
   bool adds_topics() const;
+  bool is_restore() const { return values.contains(kSourcePoint); }
   int64_t bytes_per_second() const;
   config::Properties topic_configs() const;
 };

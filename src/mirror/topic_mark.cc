@@ -47,7 +47,13 @@ std::optional<TopicMark> TopicMark::read(const ClusterImage& image, std::string_
   const ConfigValues* configs = image.configs(ConfigType::kTopic, topic);
   const std::string* value = configs ? configs->find(kMirrorKey) : nullptr;
   if (!value) return std::nullopt;
-  const auto fields = stored_fields(*value, 6);
+  TopicMark mark = parse(*value);
+  mark.configs = *configs;
+  return mark;
+}
+
+TopicMark TopicMark::parse(const std::string& text) {
+  const auto fields = stored_fields(text, 6);
   const auto* state = std::ranges::find(kStateNames, fields[1]);
   return TopicMark{
       std::string(fields[0]),
@@ -55,8 +61,7 @@ std::optional<TopicMark> TopicMark::read(const ClusterImage& image, std::string_
       Uuid::parse(fields[2]).value_or(Uuid()),
       LeaderEpoch(static_cast<int32_t>(stored_number(fields[3]))),
       stored_number(fields[4]),
-      stored_number(fields[5]),
-      *configs};
+      stored_number(fields[5])};
 }
 
 std::string TopicMark::text() const {
@@ -88,6 +93,9 @@ Synced TopicMark::synced(PartitionId partition) const {
 }
 
 Error read_only_error(std::string_view topic, const TopicMark& mark) {
+  if (mark.mirror.starts_with(kRestorePrefix))
+    return {ErrorCode::kPolicyViolation,
+            fmt::format("Topic {} is read-only until `moldau backup restore` has finished.", topic)};
   return {ErrorCode::kPolicyViolation, fmt::format("Topic {0} is read-only, because mirror {1} copies it. "
                                                    "`moldau mirror promote {1}` makes it writable.",
                                                    topic, mark.mirror)};

@@ -1,5 +1,6 @@
 // TopicMark: the state of a mirrored topic. It is stored in the topic's configuration, so it is deleted and backed up with the topic.
 #pragma once
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -13,6 +14,7 @@ inline constexpr std::string_view kFailed = "FAILED";  // only partitions have t
 inline constexpr std::string_view kLostStop =
     "the topic was stopped, but the metadata has lost that. Run `moldau mirror stop`";
 inline constexpr std::string_view kSourceDeleted = "the source's topic was deleted";
+inline constexpr std::string_view kRestorePrefix = "backup-restore-";  // of the mirrors of restores
 std::string_view state_name(State state);
 
 struct Seal {
@@ -30,9 +32,15 @@ struct Seal {
 enum class PartitionKey : uint8_t { kFailure, kSeal, kSynced, kDivergence };
 std::string key_of(PartitionKey key, PartitionId partition);
 
+// Leaves room for the source's elections while it is mirrored.
+inline LeaderEpoch base_epoch_above(int32_t source_epoch) {
+  return LeaderEpoch(std::max(source_epoch, 0) + 1'000'000);
+}
+
 struct TopicMark {
   static std::optional<TopicMark> read(const ClusterImage& image, std::string_view topic);
-  std::string text() const;  // the value of kMirrorKey
+  static TopicMark parse(const std::string& text);  // without `configs`
+  std::string text() const;                         // the value of kMirrorKey
 
   // A follower of a tiered log asks for the end of the epoch before the first one.
   bool is_source_epoch(LeaderEpoch epoch) const { return epoch.value < base_epoch.value - 1; }

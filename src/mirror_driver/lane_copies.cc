@@ -33,7 +33,7 @@ void LaneCopies::tick(ProgressMap& progress) {
     at = copy.is_finished() ? copies_.erase(at) : std::next(at);
   }
   std::erase_if(fetchers_, [](const auto& entry) { return entry.second.empty(); });
-  if (lane_.lane().clock().now() >= next_lookup_) look_up_leaders();
+  if (!rules_.is_restore && lane_.lane().clock().now() >= next_lookup_) look_up_leaders();
 }
 
 std::vector<PartitionCopy*> LaneCopies::without_fetcher() {

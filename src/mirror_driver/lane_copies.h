@@ -19,6 +19,10 @@ class LaneCopies {
   };
   void set_topic(const Uuid& id, const Led& led);
   void tick(ProgressMap& progress);
+  PartitionCopy* restored(const TopicPartition& id) {
+    const auto copy = copies_.find(id);
+    return rules_.is_restore && copy != copies_.end() ? &copy->second : nullptr;
+  }
   bool empty() const { return copies_.empty(); }
 
  private:

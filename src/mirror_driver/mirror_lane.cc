@@ -25,6 +25,11 @@ void MirrorLane::tick() {
   if (!mirrors_.empty()) timer_ = lane_.lane().after(std::chrono::milliseconds(250), [this] { tick(); });
 }
 
+PartitionCopy* MirrorLane::restored(std::string_view mirror, const TopicPartition& id) {
+  const auto copies = mirrors_.find(std::string(mirror));
+  return copies == mirrors_.end() ? nullptr : copies->second.restored(id);
+}
+
 void MirrorLane::close() {
   timer_.cancel();
   mirrors_.clear();

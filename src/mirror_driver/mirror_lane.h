@@ -15,6 +15,7 @@ class MirrorLane {
       : lane_(lane), files_(std::move(files)), publish_(std::move(publish)) {}
 
   void apply(const Change& change);
+  PartitionCopy* restored(std::string_view mirror, const TopicPartition& id);  // null: not led here
   void close();
 
  private:

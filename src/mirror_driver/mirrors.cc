@@ -1,5 +1,6 @@
 #include "mirror_driver/mirrors.h"
 
+#include "io/fan_out.h"
 #include "metadata/topic_names.h"
 #include "mirror/description.h"
 #include "mirror_driver/mirror_lane.h"
@@ -14,6 +15,7 @@ struct Mirrors::Running {
     quota->set_throttled(Uuid(), {.all = true});
   }
   void poll_soon() {
+    if (context.settings.is_restore()) return;
     topics.poll_soon();
     offsets.poll_soon();
   }
@@ -81,7 +83,7 @@ void Mirrors::tell_lanes(const ClusterImage& image, const std::set<Uuid>& topics
   for (const auto& [name, running] : running_) {
     const Settings& settings = running->context.settings;
     common.rules[name] = {std::string(settings.get(kSourceClusterId)), settings.bytes_per_second(),
-                          running->quota};
+                          running->quota, settings.is_restore()};
   }
   std::vector changes(lanes_.size(), common);
   for (const Uuid& id : topics) {
@@ -125,6 +127,37 @@ void Mirrors::describe(io::Lane& from, ports::MirrorQuery query, Described done)
       from.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
     });
   }));
+}
+
+void Mirrors::copy(io::Lane& from, ports::Kept<protocol::CopyBatchesRequest> request,
+                   ports::Answer<protocol::CopyBatchesResponse> done) {
+  const auto shared = std::make_shared<const ports::Kept<protocol::CopyBatchesRequest>>(std::move(request));
+  std::vector<io::Lane*> lanes;
+  for (const auto& part : shared->message.partitions)
+    lanes.push_back(
+        &partitions_.lane(partitions_.lane_of({part.topic_id, PartitionId(part.partition_index)})).lane());
+  const auto take = [this, shared](size_t i, auto reply) {
+    const auto& part = shared->message.partitions[i];
+    const TopicPartition id{part.topic_id, PartitionId(part.partition_index)};
+    PartitionCopy* copy = lanes_[partitions_.lane_of(id)]->restored(shared->message.mirror, id);
+    if (!copy) return reply(PushOutcome{.error = ErrorCode::kNotLeaderOrFollower});
+    const Bytes bytes = part.records.bytes();
+    const Buffer& frame = shared->frame;
+    copy->on_pushed({Offset(part.log_start_offset), Offset(part.log_end_offset)}, Offset(part.after_offset),
+                    bytes.empty()
+                        ? Buffer()
+                        : frame.slice(static_cast<size_t>(bytes.data() - frame.data()), bytes.size()),
+                    std::move(reply));
+  };
+  io::gather<PushOutcome>(
+      from, lanes, take, [done = std::move(done)](std::vector<PushOutcome> outcomes) mutable {
+        ports::Kept<protocol::CopyBatchesResponse> response;
+        for (PushOutcome& each : outcomes)
+          response.message.partitions.push_back(
+              {static_cast<int16_t>(each.error), response.arena.keep(std::move(each.problem)), each.is_busy,
+               each.log.start.value, each.log.committed.value, each.log.end.value});
+        done(std::move(response));
+      });
 }
 
 void Mirrors::answer(const ports::MirrorQuery& query, Described done) {

@@ -24,6 +24,8 @@ class Mirrors final : public ports::MirrorsPort {
   void close();
 
   void describe(io::Lane& from, ports::MirrorQuery query, Described done) override;
+  void copy(io::Lane& from, ports::Kept<protocol::CopyBatchesRequest> request,
+            ports::Answer<protocol::CopyBatchesResponse> done) override;
   std::vector<std::string> problems() const;
   void add_metrics(metrics::Registry& registry) const;
 

@@ -186,6 +186,36 @@ void PartitionCopy::append(PartitionMirror& log, const SourceBatches& batches) {
                  }));
 }
 
+void PartitionCopy::on_pushed(const SourceLog& source, Offset after, Buffer records,
+                              std::function<void(PushOutcome)> done) {
+  // It outlives this copy, which a change of the leader may end during the append.
+  auto report = [&lane = lane_, id = identity_.id, epoch = progress_.leader_epoch,
+                 done = std::move(done)](const Status& appended) {
+    const auto partition = lane.find(id);
+    if (!partition || !partition->mirror().leads_in(epoch))
+      return done({.error = ErrorCode::kNotLeaderOrFollower});
+    if (!appended) return done({.error = appended.error().code, .problem = appended.error().message});
+    const auto obstacle = partition->mirror().obstacle();
+    done({.problem = std::string(obstacle.value_or("")),
+          .is_busy = obstacle.has_value(),
+          .log = partition->mirror().local()});
+  };
+  PartitionMirror* log = led();
+  if (!log) return report({});
+  if (mark_->is_ending() || !progress_.failure.empty())
+    return report(fail(ErrorCode::kPolicyViolation,
+                       mark_->is_ending() ? "its restore was stopped" : progress_.failure));
+  pushed_ = source;
+  progress_.contact = clock().now();
+  const LocalLog local = log->local();
+  log->advance_log_start(std::min(source.start, local.committed));
+  if (records.empty() || local.end < after || log->obstacle()) return report({});
+  auto batches = read_source_batches(std::move(records), source, local.end, progress_.leader_epoch);
+  if (!batches) return report(fail(ErrorCode::kInvalidRecord, batches.error().message));
+  if (batches->fresh.empty()) return report({});
+  log->append(std::move(batches->fresh), std::move(report));
+}
+
 void PartitionCopy::on_contact(Instant at) {
   PartitionMirror* log = led();
   if (!log || !continuity_.is_confirmed() || at <= progress_.contact) return;
@@ -213,6 +243,12 @@ Progress PartitionCopy::tick() {
   if (!log || mark_->is_ending()) return progress_;
   if (log->has_seal()) fail_with(std::string(kLostStop));
   const LocalLog local = log->local();
+  if (pushed_) {
+    progress_.high_watermark = local.committed;
+    progress_.lag = std::max<int64_t>(pushed_->end - std::max(local.committed, pushed_->start), 0);
+    progress_.is_confirmed = true;
+    return progress_;
+  }
   log->advance_log_start(continuity_.log_start(local));
   measure(local);
   Progress progress = progress_;

@@ -6,6 +6,13 @@
 
 namespace moldau::mirror {
 
+struct PushOutcome {
+  ErrorCode error = ErrorCode::kNone;
+  std::string problem{};
+  bool is_busy = false;
+  LocalLog log{};  // without an error
+};
+
 class PartitionCopy {
  public:
   PartitionCopy(PartitionLane& lane, PartitionLog::Identity identity, LeaderEpoch epoch,
@@ -32,6 +39,9 @@ class PartitionCopy {
   // The source's quota holds the next fetch back. Meanwhile only ListOffsets shows the source's end.
   void on_throttled(Instant until) { progress_.throttled_until = until; }
   void on_listed_end(Offset end) { listed_end_ = end; }
+  // In a restore, these take the place of all fetches. `records` may be empty, and count only if the log has reached `after`.
+  void on_pushed(const SourceLog& source, Offset after, Buffer records,
+                 std::function<void(PushOutcome)> done);
   // Follows the source's log start offset, or finds the stop offset.
   Progress tick();
 
@@ -52,6 +62,7 @@ class PartitionCopy {
   std::weak_ptr<char> pending_;  // the callback of a comparison or append holds it
   int64_t interruptions_ = 0;
   Offset confirmed_end_{0}, listed_end_{0};
+  std::optional<SourceLog> pushed_;
   int damaged_fetches_ = 0;
   bool has_failed_append_ = false;
   std::optional<Instant> missing_since_;

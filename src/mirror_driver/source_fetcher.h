@@ -17,6 +17,7 @@ struct FetchRules {
   std::string cluster_id;
   int64_t bytes_per_second = INT64_MAX;
   std::shared_ptr<ReplicationQuota> quota;  // of all lanes
+  bool is_restore = false;                  // nothing is fetched
 };
 
 class SourceFetcher {

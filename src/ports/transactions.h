@@ -41,6 +41,8 @@ class TransactionsPort {
 
   // Appends markers to partitions that this broker leads, and waits for their replicas as acks=all does.
   virtual void write_markers(io::Lane& from, std::vector<PartitionMarker> markers, ErrorsDone done) = 0;
+  // While commits are held, end_transaction() lets them wait. A hold soon ends by itself.
+  virtual void hold_commits(io::Lane& from, bool hold, io::Task done) = 0;
 };
 
 }  // namespace moldau::ports

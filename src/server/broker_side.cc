@@ -218,7 +218,7 @@ void BrokerSide::build_partitions() {
   lag_recorder_ = std::make_unique<LagRecorder>(lag_parts);
   transactions_ = std::make_unique<TransactionCoordinator>(
       TransactionCoordinator::Parts{runtime_, *partitions_, groups_->shards(), links_, producer_ids_,
-                                    options_.node_id, transaction_options(options_)});
+                                    options_.node_id, transaction_options(options_), &parts_.controller});
   std::vector<LogDirReader::Dir> dirs;
   for (const std::string& dir : options_.log_dirs) {
     auto& [path, root] = dirs.emplace_back(absolute_path(dir));

@@ -84,6 +84,7 @@ class BrokerSide final : public ImageSubscriber {
   const share::DeadLetterSender& dead_letters() const { return *dead_letters_; }
   TierSide* tier() { return tier_.get(); }  // null: tiered storage is off
   mirror::Mirrors& mirrors() { return *mirrors_; }
+  KeptLogs& kept_logs() { return assignment_->kept_logs(); }
   GroupLag& group_lag() { return *group_lag_; }
   LagRecorder& lag_recorder() { return *lag_recorder_; }
   Partitions& partitions() { return *partitions_; }

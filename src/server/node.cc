@@ -461,6 +461,7 @@ void Node::Core::serve_controllers() {
     services_->registry = &registry_->port();
     storage_service_->report_registry([this] { return registry_->problems(); });
     services_->mirrors = &broker_->mirrors();
+    services_->kept_logs = &broker_->kept_logs();
     storage_service_->report_mirrors([this] { return broker_->mirrors().problems(); });
     storage_service_->report_replicas([this] { return broker_->assignment().stuck_replicas(); });
   }

@@ -13,6 +13,7 @@
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_deleted_topic.h"
 #include "protocol/messages/alter_mirror.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
@@ -76,6 +77,7 @@ constexpr auto change_rules() {
       {protocol::DeleteShareGroupOffsetsRequest::kApiKey, "group"},
       {protocol::UnregisterControllerRequest::kApiKey, "controller"},
       {protocol::AlterMirrorRequest::kApiKey, "mirror"},
+      {protocol::AlterDeletedTopicRequest::kApiKey, "topic"},
   });
 }
 

@@ -24,6 +24,7 @@ std::string test_properties(int nodes) {
   std::string text =
       "log.flush.interval.messages=9223372036854775807\n"  // the folder is deleted anyway
       "group.initial.rebalance.delay.ms=0\n"
+      "moldau.deleted.topic.retention.ms=0\n"
       "group.streams.initial.rebalance.delay.ms=0\n"
       "moldau.disk.reserve.bytes=0\n"
       "moldau.fetch.max.wait.ms=100\n"  // librdkafka's first fetch names only one partition

@@ -23,6 +23,8 @@ Result<json::Object> list_slow_replicas(const Call& call);
 // topic_changes.cc
 Result<json::Object> create_topic(const Call& call);
 Result<json::Object> delete_topic(const Call& call);
+Result<json::Object> list_deleted_topics(const Call& call);
+Result<json::Object> undelete_topic(const Call& call);
 Result<json::Object> add_partitions(const Call& call);
 
 // configs.cc

@@ -43,9 +43,12 @@ Status check_scram_change(const ClusterImage& image, const ScramUpsertion& upser
                 fmt::format("Too {} iterations: the range is {} to {}.",
                             upsertion.iterations < sasl::kMinScramIterations ? "few" : "many",
                             sasl::kMinScramIterations, sasl::kMaxScramIterations));
-  if (upsertion.salted_password.empty())  // Kafka's code
+  if (!upsertion.salted_password.empty()) return {};
+  if (upsertion.stored_key.empty())  // Kafka's code
     return fail(ErrorCode::kUnknownServerError, "The salted password is empty.");
-  return {};
+  const size_t size = sasl::stored_key(*sasl::scram_mechanism_of_type(upsertion.mechanism), "any").size();
+  if (upsertion.stored_key.size() == size && upsertion.server_key.size() == size) return {};
+  return fail(ErrorCode::kUnacceptableCredential, "The keys do not have the size of this mechanism.");
 }
 
 void add_scram_record(const UserChange& change, RecordBuffer& records) {
@@ -54,8 +57,11 @@ void add_scram_record(const UserChange& change, RecordBuffer& records) {
         protocol::RemoveUserScramCredentialRecord{change.deletion->name, change.deletion->mechanism}, 0);
   const ScramUpsertion& u = *change.upsertion;
   const sasl::ScramMechanism mechanism = *sasl::scram_mechanism_of_type(u.mechanism);
-  const std::string stored_key = sasl::stored_key(mechanism, as_text(u.salted_password));
-  const std::string server_key = sasl::server_key(mechanism, as_text(u.salted_password));
+  const std::string_view salted = as_text(u.salted_password);  // empty: a backup has only the keys
+  const std::string stored_key =
+      salted.empty() ? std::string(as_text(u.stored_key)) : sasl::stored_key(mechanism, salted);
+  const std::string server_key =
+      salted.empty() ? std::string(as_text(u.server_key)) : sasl::server_key(mechanism, salted);
   records.add(protocol::UserScramCredentialRecord{u.name, u.mechanism, u.salt, as_bytes(stored_key),
                                                   as_bytes(server_key), u.iterations},
               0);

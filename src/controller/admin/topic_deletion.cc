@@ -1,11 +1,17 @@
 #include "controller/admin/topic_deletion.h"
 
+#include <fmt/format.h>
+
 #include <map>
 #include <set>
 
+#include "config/value.h"
 #include "controller/configs/replica_goals.h"
+#include "controller/configs/topic_configs.h"
 #include "controller/partition/lost_end_records.h"
 #include "controller/tiering/tiered_configs.h"
+#include "metadata/backup/topic_restore.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/schemas_topic.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata/remove_topic_record.h"
@@ -18,8 +24,9 @@ using protocol::DeleteTopicsResponse;
 
 class Deletion {
  public:
-  Deletion(const ControllerView& view, const DeleteTopicsRequest& request, const TopicAccess& access)
-      : view_(view), request_(request), access_(access) {}
+  Deletion(const ControllerView& view, const DeleteTopicsRequest& request, const TopicAccess& access,
+           WallMs now_ms)
+      : view_(view), request_(request), access_(access), now_ms_(now_ms) {}
 
   Result<Plan<DeleteTopicsResponse>> plan() {
     sort_out();
@@ -27,23 +34,14 @@ class Deletion {
     for (std::string_view name : names_) take_name(name);
     if (chosen_.size() > kMaxRecordsPerPlan) return too_many_records();
     for (const auto& [id, name] : chosen_) {
-      if (name == kRemoteLogMetadataTopic && any_tiered_topic(view_.image)) {
-        answer(name, id, ErrorCode::kPolicyViolation,
-               "This topic locates the remote records of all tiered topics. Delete those topics first, and "
-               "wait until their objects are gone.");
+      const TopicImage& topic = *view_.image.topic(id);
+      Status allowed = check_deletable(view_.image, topic);
+      if (allowed) allowed = access_.charge(topic.partitions.size());
+      if (!allowed) {
+        answer(name, id, allowed.error().code, std::move(allowed.error().message));
         continue;
       }
-      if (is_owned_by_registry(view_.image, name)) {
-        answer(name, id, ErrorCode::kPolicyViolation, std::string(kOwnedByRegistry));
-        continue;
-      }
-      if (Status charged = access_.charge(view_.image.topic(id)->partitions.size()); !charged) {
-        answer(name, id, charged.error().code, std::move(charged.error().message));
-        continue;
-      }
-      plan_.records.add(protocol::RemoveTopicRecord{.topic_id = id}, 0);
-      end_replica_goal(plan_.records, view_.image, id);
-      remove_lost_ends(view_.image, *view_.image.topic(id), plan_.records);
+      add_topic_deletion(view_, topic, now_ms_, plan_.records);
       answer(name, id);
     }
     return std::move(plan_);
@@ -122,6 +120,7 @@ class Deletion {
   const ControllerView& view_;
   const DeleteTopicsRequest& request_;
   const TopicAccess& access_;
+  const WallMs now_ms_;
   std::set<std::string_view> names_;
   std::set<Uuid> ids_;
   std::map<Uuid, std::string_view> chosen_;
@@ -132,12 +131,43 @@ class Deletion {
 
 Result<Plan<DeleteTopicsResponse>> plan_delete_topics(const ControllerView& view,
                                                       const DeleteTopicsRequest& request, int16_t version,
-                                                      const TopicAccess& access) {
+                                                      const TopicAccess& access, WallMs now_ms) {
   if (!view.options.delete_topic_enable) {
     if (version < 3) return fail(ErrorCode::kInvalidRequest, "Topic deletion is disabled.");
     return fail(ErrorCode::kTopicDeletionDisabled, "Topic deletion is disabled.");
   }
-  return Deletion(view, request, access).plan();
+  return Deletion(view, request, access, now_ms).plan();
+}
+
+Status check_deletable(const ClusterImage& image, const TopicImage& topic) {
+  if (topic.name == kRemoteLogMetadataTopic && any_tiered_topic(image))
+    return fail(ErrorCode::kPolicyViolation,
+                "This topic locates the remote records of all tiered topics. Delete those topics first, and "
+                "wait until their objects are gone.");
+  if (is_owned_by_registry(image, topic.name))
+    return fail(ErrorCode::kPolicyViolation, std::string(kOwnedByRegistry));
+  const std::string* protection = image.config(ConfigType::kTopic, topic.name, kDeleteProtectionKey);
+  if (protection && config::parse_boolean(*protection) == true)
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("Topic {} has {}=true. Remove that key before you delete the topic.", topic.name,
+                            kDeleteProtectionKey));
+  return {};
+}
+
+void add_topic_deletion(const ControllerView& view, const TopicImage& topic, WallMs now_ms,
+                        RecordBuffer& records) {
+  const ClusterImage& image = view.image;
+  const auto retention = config::broker_value(*config::find_broker_key(kDeletedTopicRetentionKey),
+                                              broker_values(image, view.options));
+  const int64_t retention_ms = config::parse_integer(retention.value_or("")).value_or(0);
+  // The deletion of a topic that is being restored from tiered storage only cancels that.
+  if (retention_ms > 0 && all_nodes_keep_deleted_topics(image) && !is_restoring(image, topic.name))
+    add_deletion_note(records, image, topic, now_ms, wall_after(now_ms, retention_ms));
+  else
+    remove_deletion_note(records, image, topic.id);
+  records.add(protocol::RemoveTopicRecord{.topic_id = topic.id}, 0);
+  end_replica_goal(records, image, topic.id);
+  remove_lost_ends(image, topic, records);
 }
 
 }  // namespace moldau

@@ -11,6 +11,7 @@
 #include "config/resolution.h"
 #include "config/secrets.h"
 #include "metadata/defaults.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/lost_ends.h"
 #include "metadata/security/acl_filter.h"
 #include "metadata/topic_names.h"
@@ -200,7 +201,8 @@ void ChangeSummary::on_broker(BrokerId id, const BrokerRegistration* before,
 void ChangeSummary::on_config(const ConfigResource& resource) {
   if (resource.type == ConfigType::kBroker && resource.name == kHealingJournalResource) return;
   if (const ConfigResourceView which = resource;
-      which == kDefaultsResource || which == kReplicaGoalsResource || which == kLostEndsResource)
+      which == kDefaultsResource || which == kReplicaGoalsResource || which == kLostEndsResource ||
+      which == kDeletedTopicsResource)
     return;
   const auto record = decode_as<protocol::ConfigRecord>(record_);
   if (!record) return;  // the topic was deleted

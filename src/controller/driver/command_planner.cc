@@ -10,6 +10,7 @@
 #include "controller/admin/quota_planner.h"
 #include "controller/admin/scram_planner.h"
 #include "controller/admin/topic_deletion.h"
+#include "controller/admin/topic_undeletion.h"
 #include "controller/broker_planner.h"
 #include "controller/directory_planner.h"
 #include "controller/driver/mutation_quota.h"
@@ -185,8 +186,16 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
         return plan_create_topics(view_with_voters(term, raft), request, topics(), term.random());
       });
     case protocol::DeleteTopicsRequest::kApiKey:
-      return plan_as<protocol::DeleteTopicsRequest>(
-          command, [&](const auto& request) { return plan_delete_topics(view, request, version, topics()); });
+      return plan_as<protocol::DeleteTopicsRequest>(command, [&](const auto& request) {
+        return plan_delete_topics(view, request, version, topics(), term.wall_ms());
+      });
+    case protocol::AlterDeletedTopicRequest::kApiKey:
+      return plan_as<protocol::AlterDeletedTopicRequest>(command, [&](const auto& request) {
+        return plan_deleted_topic(view, request, topics(), term.wall_ms());
+      });
+    case protocol::NoteMarkersRequest::kApiKey:
+      return plan_as<protocol::NoteMarkersRequest>(
+          command, [&](const auto& request) { return plan_noted_markers(view.image, request); });
     case protocol::CreatePartitionsRequest::kApiKey:
       return plan_as<protocol::CreatePartitionsRequest>(command, [&](const auto& request) {
         return plan_create_partitions(view, request, topics(), term.random());

@@ -6,6 +6,7 @@
 #include "base/simulation_hooks.h"
 #include "controller/admin/defaults_planner.h"
 #include "controller/admin/token_planner.h"
+#include "controller/admin/topic_undeletion.h"
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
 #include "controller/election/damaged_leaders.h"
@@ -210,7 +211,14 @@ void PeriodicWork::sweep() {
   tell_of_lost_leaders();
   review_throttles();
   review_defaults();
+  remove_expired_notes();
   sweep_timer_ = lane_.after(kSweepInterval, [this] { sweep(); });
+}
+
+void PeriodicWork::remove_expired_notes() {
+  const OwnPlan pass = plan_note_expiry(term_.view().image, term_.wall_ms());
+  if (term_.apply_own(pass, {Operation::kTopicDeletion}, "the time for an undelete has passed") && pass.more)
+    go_on(&PeriodicWork::remove_expired_notes);
 }
 
 void PeriodicWork::remove_expired_tokens() {

@@ -50,6 +50,7 @@ class PeriodicWork {
   void elect_uncleanly();
   void sweep();
   void remove_expired_tokens();
+  void remove_expired_notes();
   void tell_of_lost_leaders();
   void fill_next();
   void fill_all();

@@ -8,6 +8,7 @@
 #include "controller/configs/config_records.h"
 #include "controller/configs/topic_configs.h"
 #include "controller/under_replicated.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/topic_names.h"
 #include "mirror/continuity.h"
 #include "mirror/settings.h"
@@ -62,7 +63,10 @@ class MirrorCommand {
 
   Status create() {
     TRY_ASSIGN(Settings given, given_settings());
-    if (given.get(kSourceClusterId).empty() || given.get(kSourceClusterId) == view_.cluster_id())
+    if (given.is_restore() && !all_nodes_keep_deleted_topics(view_.image))
+      return invalid_config("A restore needs this release of Moldau on all nodes.");
+    if (given.get(kSourceClusterId).empty() ||
+        (given.get(kSourceClusterId) == view_.cluster_id() && !given.is_restore()))
       return invalid_config("The source must be another cluster, with another cluster id.");
     if (view_.image.feature_level(kMirrorFeature) == 0)
       return fail(ErrorCode::kPolicyViolation,
@@ -78,7 +82,7 @@ class MirrorCommand {
 
   Status start() {
     TRY_ASSIGN(const Settings given, given_settings());
-    if (given.values.contains(kSourceClusterId))
+    if (given.values.contains(kSourceClusterId) || given.is_restore())
       return invalid_config("The source of a mirror cannot change.");
     for (const auto& [key, value] : given.values) set(key, value);
     for (const auto& [key, value] : stored_.values)

@@ -24,8 +24,7 @@ namespace {
 
 using Report = protocol::ReportMirrorRequest;
 
-constexpr int32_t kEpochHeadroom = 1'000'000;  // for the source's elections while it is mirrored
-constexpr int32_t kPartitionsAtOnce = 2000;    // a larger topic grows with later reports
+constexpr int32_t kPartitionsAtOnce = 2000;  // a larger topic grows with later reports
 constexpr int32_t kMostPartitions = 100'000;
 constexpr size_t kRecordsAtOnce = kMaxRecordsPerPlan / 4;
 constexpr size_t kLongestFailure = 500;
@@ -69,7 +68,7 @@ class TopicFollowing {
     topic.num_partitions = std::min(source.partition_count, kPartitionsAtOnce);
     topic.replication_factor = first_factor(goal);
     for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
-    mark.base_epoch = LeaderEpoch(std::max(source.leader_epoch, 0) + kEpochHeadroom);
+    mark.base_epoch = base_epoch_above(source.leader_epoch);
     TRY_ASSIGN(const auto plan, plan_create_topics(view_, request, {}, random_, mark.base_epoch));
     if (const auto& result = plan.response.topics.front(); result.error_code != 0)
       return fail(static_cast<ErrorCode>(result.error_code), std::string(result.error_message.value_or("")));

@@ -7,6 +7,7 @@
 #include "protocol/messages/allocate_producer_ids.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_deleted_topic.h"
 #include "protocol/messages/alter_mirror.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/alter_partition_reassignments.h"
@@ -24,6 +25,7 @@
 #include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/expire_delegation_token.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/note_markers.h"
 #include "protocol/messages/renew_delegation_token.h"
 #include "protocol/messages/report_mirror.h"
 #include "protocol/messages/unregister_broker.h"
@@ -117,6 +119,12 @@ inline Cause cause_of(const protocol::CreateTopicsRequest&) {
   return {Operation::kTopicCreation};
 }
 inline Cause cause_of(const protocol::DeleteTopicsRequest&) {
+  return {Operation::kTopicDeletion};
+}
+inline Cause cause_of(const protocol::AlterDeletedTopicRequest& r) {
+  return {r.action == "undelete" ? Operation::kTopicCreation : Operation::kTopicDeletion};
+}
+inline Cause cause_of(const protocol::NoteMarkersRequest&) {
   return {Operation::kTopicDeletion};
 }
 inline Cause cause_of(const protocol::CreatePartitionsRequest&) {

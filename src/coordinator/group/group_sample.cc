@@ -4,6 +4,8 @@
 #include "coordinator/group/share/share_group.h"
 #include "coordinator/group/streams/streams_group.h"
 
+#include "coordinator/group/offsets/kept_offsets.h"
+
 namespace moldau {
 namespace {
 
@@ -25,6 +27,7 @@ size_t sample_topics(const Group& source, const OffsetStore::Topics* topics, Gro
   size_t items = group.topics.size();
   if (!topics) return items;
   for (const auto& [name, partitions] : *topics) {
+    if (holds_kept_offsets(name)) continue;
     GroupSample::Topic& topic = group.topics.emplace_back();
     topic.name = name;
     // A group without a protocol type never had members. Its clients choose their partitions themselves.

@@ -134,6 +134,25 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
   return {group};
 }
 
+Effects GroupShard::remove_members(std::string_view group, std::string_view reason, Moment now) {
+  std::vector<std::string> ids;
+  const auto add = [&](const std::string& id, const auto& /*member*/) { ids.push_back(id); };
+  if (const auto* classic = groups_.find<ClassicGroup>(group))
+    for (const auto& [id, member] : classic->members()) add(id, member);
+  if (const auto* consumers = groups_.find<consumer::ConsumerGroup>(group))
+    consumers->members().for_each(add);
+  if (const auto* streams = groups_.find<streams::StreamsGroup>(group); streams && !streams->is_empty()) {
+    streams->members().for_each(add);
+    auto left =
+        streams_.heartbeat({.group_id = group, .member_id = ids.front(), .member_epoch = -1}, {}, now);
+    return left ? std::move(left->effects) : Effects();
+  }
+  if (ids.empty()) return {};
+  protocol::LeaveGroupRequest request{.group_id = group};
+  for (const std::string& id : ids) request.members.push_back({.member_id = id, .reason = reason});
+  return leave(request, now).effects;
+}
+
 // ---- deadlines
 
 std::optional<Instant> GroupShard::next_deadline() const {

@@ -80,6 +80,9 @@ class GroupShard {
   protocol::DeleteGroupsResponse::DeletableGroupResult remove_group(std::string_view group, Effects& out,
                                                                     const GroupClient& client = {}) const;
 
+  // Removes members as if they had left, and at least one if there is any. Their commits fail until they have joined again.
+  Effects remove_members(std::string_view group, std::string_view reason, Moment now);
+
   // ---- what happens by itself
   std::optional<Instant> next_deadline() const;
   // Deals with one deadline that has passed; call it until next_deadline() is in the future.

@@ -10,7 +10,10 @@ class DeltaRecorder final : public ImageObserver {
   explicit DeltaRecorder(ClusterDelta& delta) : delta_(delta) {}
 
   void on_topic_created(const TopicImage& topic) override {
-    delta_.topics[topic.id] = {TopicChange::Kind::kCreated, topic.name, {}};
+    // If it has an entry, it was deleted and has come back with its id. Subscribers still have it.
+    const auto kind =
+        delta_.topics.contains(topic.id) ? TopicChange::Kind::kChanged : TopicChange::Kind::kCreated;
+    delta_.topics[topic.id] = {kind, topic.name, {}};
   }
   void on_topic_deleted(const TopicImage& topic) override {
     const auto entry = delta_.topics.find(topic.id);

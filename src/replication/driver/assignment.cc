@@ -10,6 +10,7 @@
 #include "base/history_number.h"
 #include "metadata/conflicts/advice.h"
 #include "metadata/defaults.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/peers.h"
 
 namespace moldau {
@@ -90,7 +91,7 @@ std::optional<size_t> Assignment::root_of(const TopicPartition& id) const {
 }
 
 std::vector<std::string> Assignment::stuck_replicas() const {
-  constexpr size_t kMostNamed = 20;
+  constexpr size_t kMostNamed = 3;
   std::vector<TopicPartition> ids = table().in_state(LogState::kMissing);
   ids.insert(ids.begin(), roles_.defended().begin(), roles_.defended().end());
   for (const auto& [id, report] : roles_.log_ends().all())
@@ -101,11 +102,11 @@ std::vector<std::string> Assignment::stuck_replicas() const {
     if (!partition) continue;
     const std::string& topic = table().log(id).topic;
     if (roles_.stands_in_for_absent_disk(id))
-      messages.push_back(describe_outdated_log(topic, id.partition, p_.self, *partition));
+      messages.push_back(describe_outdated_log(replicas_.image(), topic, id.partition, p_.self, *partition));
     else if (table().hosted(id))
       messages.push_back(describe_conflict(topic, id.partition, *partition));
     else
-      messages.push_back(describe_missing_log(topic, id.partition, p_.self, *partition));
+      messages.push_back(describe_missing_log(replicas_.image(), topic, id.partition, p_.self, *partition));
   }
   if (ids.size() > kMostNamed)
     messages.push_back(
@@ -165,13 +166,26 @@ void Assignment::watch(const std::weak_ptr<Step>& step) {
 
 void Assignment::finish(Step& step) {
   io::Task done = std::move(running_->done);
+  const bool has_new_notes = changes_deletion_notes(*running_->delta);
   running_.reset();
   if (replicas_.is_closing()) return idle();
+  if (has_new_notes || !review_timer_) review_kept_logs();
   roles_.start_following(step);
   retry_offline(Retry::kLater);
   opener_.start_background();
   if (waiting_) run(*std::exchange(waiting_, std::nullopt));
   if (done) done();
+}
+
+// The timer finds what a stalled disk has kept late, and the end of a pause of the cleanup.
+void Assignment::review_kept_logs() {
+  constexpr Duration kReviewAfter = std::chrono::seconds(30);
+  review_timer_.cancel();
+  if (replicas_.is_closing() || remover_.kept().empty()) return;
+  remover_.kept().review(replicas_.image(), [this](const TopicPartition& id) {
+    return replicas_.assigned(id) && !table().hosted(id);
+  });
+  review_timer_ = p_.lane.after(kReviewAfter, [this] { review_kept_logs(); });
 }
 
 void Assignment::retry_offline(Retry when) {
@@ -247,10 +261,10 @@ void Assignment::remove_unassigned(Step& step) {
     moves_.on_removed(id);
     replicas_.use_name(name);
     PartitionLane& lane = replicas_.lane_of(id);
-    auto set_aside = [this, hold = step.hold(), name,
+    auto set_aside = [this, hold = step.hold(), id, name,
                       after_rollback = is_rollback(*running_->delta, replicas_.image())](
                          std::unique_ptr<Log> log) mutable {
-      set_deleted_aside(*hold, name, std::move(log), after_rollback);
+      set_deleted_aside(*hold, id.topic_id, name, std::move(log), after_rollback);
       replicas_.release_name(name);
       hold.release();
     };
@@ -267,12 +281,13 @@ void Assignment::remove_unassigned(Step& step) {
   opener_.place(step, not_hosted);
 }
 
-void Assignment::discard_log(Step& step, const LogName& name, std::unique_ptr<Log> log) {
-  set_deleted_aside(step, name, std::move(log), false);
+void Assignment::discard_log(Step& step, const Uuid& topic_id, const LogName& name,
+                             std::unique_ptr<Log> log) {
+  set_deleted_aside(step, topic_id, name, std::move(log), false);
 }
 
-void Assignment::set_deleted_aside(Step& step, const LogName& name, std::unique_ptr<Log> log,
-                                   bool after_rollback) {
+void Assignment::set_deleted_aside(Step& step, const Uuid& topic_id, const LogName& name,
+                                   std::unique_ptr<Log> log, bool after_rollback) {
   const DataDirectories::Place place = p_.directories.place_of(*log);  // a move may just have changed it
   const int64_t delay_ms = log->options().file_delete_delay_ms;
   replicas_.use_name(name);
@@ -280,6 +295,11 @@ void Assignment::set_deleted_aside(Step& step, const LogName& name, std::unique_
     replicas_.release_name(name);
     hold.release();
   };
+  // The topic may have been undeleted already, if a stalled lane has held the log.
+  const TopicPartition id{topic_id, name.second};
+  if (find_kept_topic(replicas_.image(), topic_id) ||
+      (replicas_.assigned(id) && replicas_.image().partition(id)->is_member(p_.self)))
+    return remover_.rename_and_keep(id, place, std::move(log), std::move(renamed));
   if (after_rollback)  // A3
     return remover_.rename_to_stray(place, "is not assigned to this broker in the recovered metadata",
                                     std::move(log), std::move(renamed));

@@ -3,6 +3,7 @@
 // clients see the image:
 //
 //   1  partitions of deleted topics, and those that aren't this broker's any more: retire on their lane, rename the directory to -delete, remove it later
+//      or keep it for an undelete
 //
 //   2  leadership and configuration of the changed ones, and of those whose leader or follower has a changed registration
 //      (ReplicaRoles): before 3, producers wait for it
@@ -76,6 +77,7 @@ class Assignment final : private ReplicaMoves::Host, private LogOpener::Host {
   // AlterReplicaLogDirs. A replica that isn't here yet will be created in `root`.
   void move_replica(const std::string& topic, PartitionId partition, size_t root, ReplicaMoves::Done done);
   ReplicaMoves& moves() { return moves_; }
+  KeptLogs& kept_logs() { return remover_.kept(); }
   // Replicas of this broker that it can't serve: their directory has failed, is missing, or had no room for them.
   size_t offline() const {
     return table().count(LogState::kOffline) + table().count(LogState::kLost) +
@@ -102,17 +104,19 @@ class Assignment final : private ReplicaMoves::Host, private LogOpener::Host {
   void watch(const std::weak_ptr<Step>& step);
   void finish(Step& step);
   void idle();
+  void review_kept_logs();
   std::vector<TopicPartition> changed_partitions() const;
   void remove_unassigned(Step& step);
   void update_changed(Step& step);
   void add_new(Step& step);
   void checkpoint_if_due(Step& step);
-  void set_deleted_aside(Step& step, const LogName& name, std::unique_ptr<Log> log, bool after_rollback);
+  void set_deleted_aside(Step& step, const Uuid& topic_id, const LogName& name, std::unique_ptr<Log> log,
+                         bool after_rollback);
   OffsetCheckpoint unchecked_high_watermarks(size_t root) const;
 
   void lose(const TopicPartition& id) override;
   void retry_offline(LogOpener::Retry when) override;
-  void discard_log(Step& step, const LogName& name, std::unique_ptr<Log> log) override;
+  void discard_log(Step& step, const Uuid& topic_id, const LogName& name, std::unique_ptr<Log> log) override;
   void checkpoint_root(size_t root, std::move_only_function<void(bool)> done) override;
   void on_directory_changed(const TopicPartition& id) override;
   bool is_assigned(const TopicPartition& id, size_t root) const override;
@@ -134,6 +138,7 @@ class Assignment final : private ReplicaMoves::Host, private LogOpener::Host {
   LogOpener::Retry retry_ = LogOpener::Retry::kLater;
   io::Timer retry_timer_;
   io::Timer stall_timer_;
+  io::Timer review_timer_;  // set while logs are kept
   std::optional<LogClosing> log_closing_;
   bool closed_ = false;  // log_closing_ has begun
 };

@@ -51,6 +51,7 @@ void LogOpener::place(Step& step, const std::vector<TopicPartition>& ids) {
   for (const TopicPartition& id : ids) place_one(step, id, batch);
   for (size_t root = 0; root < batch.creations.size(); ++root)
     create_all(step, root, std::move(batch.creations[root]));
+  move_back(step, batch.to_move_back);
   if (!batch.to_clear.empty()) clear_names(step, batch.to_clear);
 }
 
@@ -72,7 +73,8 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
                                  found_.has_future(name, id.topic_id),
                        .unopened_directory = p_.directories.missing() > 0,
                        .lacks_store = replicas_.options_of(name.first).log.tiered() &&
-                                      !replicas_.lane_of(id).host()->remote_logs};
+                                      !replicas_.lane_of(id).host()->remote_logs,
+                       .kept_log = parts_.remover.kept().has(id)};
   facts.other_logs = found_.current.count(name) > (facts.own_log ? 1U : 0U);
   // No other replica could complete the target of an unfinished move. A swap renames the source to -delete first.
   const auto [futures, futures_end] = found_.futures.equal_range(name);
@@ -81,7 +83,8 @@ PlacementFacts LogOpener::facts_of(const TopicPartition& id, const Batch& batch)
   });
   const bool may_be_missing =
       !facts.future || (partition->replicas.size() == 1 && !was_assigned && !deleted_names_.contains(name));
-  if (starting_ && !facts.own_log && may_be_missing && !facts.unopened_directory && !verdicts_.contains(id)) {
+  if (starting_ && !facts.own_log && !facts.kept_log && may_be_missing && !facts.unopened_directory &&
+      !verdicts_.contains(id)) {
     const auto [first, end] = found_.current.equal_range(name);
     const bool was_deleted = deleted_names_.contains(name) || std::any_of(first, end, [&](const auto& other) {
                                return parts_.remover.was_removed(replicas_.image(), other.second.log);
@@ -109,6 +112,7 @@ void LogOpener::place_one(Step& step, const TopicPartition& id, Batch& batch) {
     case LogAction::kSetAside: return batch.to_clear.push_back(id);
     case LogAction::kLoad: return load(step, id, *own_log(id, name_of(id)), false);
     case LogAction::kPromote: return promote(step, id);
+    case LogAction::kMoveBack: replicas_.set(id, LogState::kOpening); return batch.to_move_back.push_back(id);
     case LogAction::kKeepMissing: return keep_missing(id, new_log(id, batch));
     case LogAction::kLose: return parts_.host.lose(id);
     case LogAction::kKeepOffline:
@@ -197,8 +201,9 @@ LogOpen LogOpener::how_to_open(const std::string& topic) {
 void LogOpener::keep_missing(const TopicPartition& id, HostedLog where) {
   reached<"a missing log is not created again">();
   if (replicas_.table().state(id) != LogState::kMissing)
-    p_.logger.limited(io::Level::kError, "log",
-                      describe_missing_log(where.topic, id.partition, p_.self, *replicas_.assigned(id)));
+    p_.logger.limited(
+        io::Level::kError, "log",
+        describe_missing_log(replicas_.image(), where.topic, id.partition, p_.self, *replicas_.assigned(id)));
   replicas_.set(id, LogState::kMissing, std::move(where));
   parts_.roles.log_ends().set(id, {.leader_epoch = replicas_.assigned(id)->leader_epoch.value,
                                    .committed = verdicts_.at(id).committed.value,
@@ -319,6 +324,62 @@ void LogOpener::promote(Step& step, const TopicPartition& id) {
                          });
 }
 
+// The checkpoint files may have the offsets of another topic with that name, so they forget it first.
+void LogOpener::move_back(Step& step, const std::vector<TopicPartition>& ids) {
+  struct Move {
+    TopicPartition id;
+    LogName name;
+    DataDirectories::Place kept;
+  };
+  std::map<size_t, std::vector<Move>> by_root;
+  for (const TopicPartition& id : ids) {
+    DataDirectories::Place kept = parts_.remover.kept().take(id, assigned_root(id));
+    replicas_.use_name(name_of(id));
+    by_root[kept.root].push_back({id, name_of(id), std::move(kept)});
+  }
+  for (auto& [root, moves] : by_root) {
+    std::vector<LogName> names;
+    for (const Move& move : moves) names.push_back(move.name);
+    auto on_forgotten = [this, hold = step.hold(),
+                         moves = std::move(moves)](const Status& forgotten) mutable {
+      for (const Move& move : moves) {
+        auto done = [this, own_hold = hold->hold(), move](const Status& moved) mutable {
+          on_moved_back(*own_hold, move.id, move.name, move.kept, moved);
+          replicas_.release_name(move.name);
+          own_hold.release();
+        };
+        if (forgotten)
+          p_.directories.move_back(move.kept, partition_directory_name(move.name.first, move.id.partition),
+                                   std::move(done));
+        else
+          done(forgotten);
+      }
+      hold.release();
+    };
+    parts_.checkpoints.forget(root, names, std::move(on_forgotten));
+  }
+}
+
+void LogOpener::on_moved_back(Step& step, const TopicPartition& id, const LogName& name,
+                              const DataDirectories::Place& kept, const Status& moved) {
+  if (moved) {
+    const FoundLogs::Entry entry{kept.root,
+                                 {.name = partition_directory_name(name.first, id.partition),
+                                  .parsed = {name.first, id.partition},
+                                  .topic_id = id.topic_id,
+                                  .was_kept = true}};
+    found_.current.emplace(name, entry);
+    return load(step, id, entry, false);
+  }
+  parts_.remover.kept().put_back(id, kept);  // it is forgotten if its directory is gone
+  if (!replicas_.is_closing() && replicas_.assigned(id)) {
+    p_.logger.limited(io::Level::kWarn, "log", moved.error().message + "; will try again");
+    replicas_.set(id, LogState::kOffline);
+    parts_.host.retry_offline(Retry::kSoon);
+  }
+  end_opening(id);
+}
+
 void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entry, bool partial_copy) {
   const LogName name(entry.log.parsed.topic, id.partition);
   replicas_.set(id, LogState::kOpening,
@@ -337,7 +398,9 @@ void LogOpener::load(Step& step, const TopicPartition& id, FoundLogs::Entry entr
     loading_.end();
     if (log) {
       found_.erase(name, entry.root);
-      if (replicas_.assigned(id)) {
+      if (entry.log.was_kept) {
+        verdicts_[id] = {};  // unverified: no claim about the last stop covers it
+      } else if (replicas_.assigned(id)) {
         if (const auto given_up = verdicts_.find(id);
             !starting_ && given_up != verdicts_.end() && given_up->second.missing)
           given_up->second.missing = false;
@@ -500,7 +563,7 @@ void LogOpener::host(Step& step, const TopicPartition& id, std::unique_ptr<Log> 
   if (p_.directories.failed(root)) return parts_.host.lose(id);
   if (!replicas_.assigned(id)) {
     const auto removal = awaiting_.find(id);  // its step must wait until the name is free
-    return parts_.host.discard_log(removal == awaiting_.end() ? step : *removal->second, name,
+    return parts_.host.discard_log(removal == awaiting_.end() ? step : *removal->second, id.topic_id, name,
                                    std::move(log));
   }
   preferred_.erase(name);

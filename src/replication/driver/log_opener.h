@@ -26,7 +26,8 @@ class LogOpener {
     virtual void fail_root(size_t root, const Error& error) = 0;
     virtual void retry_offline(Retry when) = 0;
     // The replica was removed while its log was being opened.
-    virtual void discard_log(Step& step, const LogName& name, std::unique_ptr<Log> log) = 0;
+    virtual void discard_log(Step& step, const Uuid& topic_id, const LogName& name,
+                             std::unique_ptr<Log> log) = 0;
 
    protected:
     ~Host() = default;
@@ -69,7 +70,7 @@ class LogOpener {
   };
   struct Batch {
     std::vector<std::vector<Creation>> creations;  // by root
-    std::vector<TopicPartition> to_clear;
+    std::vector<TopicPartition> to_clear, to_move_back;
   };
 
   PlacementFacts facts_of(const TopicPartition& id, const Batch& batch);
@@ -87,6 +88,9 @@ class LogOpener {
   void set_aside(const LogName& name, const FoundLogs::Entry& entry, std::string_view why,
                  LogRemover::Renamed done);
   void promote(Step& step, const TopicPartition& id);
+  void move_back(Step& step, const std::vector<TopicPartition>& ids);
+  void on_moved_back(Step& step, const TopicPartition& id, const LogName& name,
+                     const DataDirectories::Place& kept, const Status& moved);
   void load(Step& step, const TopicPartition& id, FoundLogs::Entry entry, bool partial_copy);
   void store_loss(StepHold hold, const TopicPartition& id, std::unique_ptr<Log> log);
   void create_all(Step& step, size_t root, std::vector<Creation> creations);

@@ -6,6 +6,7 @@
 
 #include "base/planted_bug.h"
 #include "metadata/backup/topic_restore.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/peers.h"
 
 namespace moldau {
@@ -73,6 +74,9 @@ struct ReplicaRoles::Role {
   ConflictStanding standing = ConflictStanding::kUnsupported;
   std::vector<BrokerId> given_up = {};
   bool clean_member = false;  // of the ISR or the ELR
+  // For the leader of an undeleted topic: they end the transactions that began before this epoch.
+  std::vector<TransactionMarker> noted_markers = {};
+  LeaderEpoch undeleted_epoch = kNoLeaderEpoch;
 };
 
 struct ReplicaRoles::Taken {
@@ -106,6 +110,10 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
   if (role.leader == p_.self) {
     role.given_up = broker_ids(partition.may_truncate);
     role.term.offline = replicas_that_cannot_join(image, partition);
+    if (const auto note = find_deletion_note(image, id.topic_id)) {
+      role.noted_markers = noted_markers(image, id.topic_id);
+      role.undeleted_epoch = note->undeleted_epoch;
+    }
     return role;
   }
   role.awaits_election = !partition.has_leader();
@@ -193,6 +201,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
       partition->lead(role.term, high_watermark);
     else
       taken.new_epoch = partition->follow(role.term.epoch, role.leader, high_watermark);
+    if (taken.leads) partition->appender().end_earlier_transactions(role.noted_markers, role.undeleted_epoch);
     if (continues)
       partition->continuation().start(role.term.recovering,
                                       [this, id] { p_.lane.post([this, id] { update_now(id); }); });

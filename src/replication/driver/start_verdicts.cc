@@ -115,7 +115,8 @@ ReplicaVerdict StartVerdicts::judge(const TopicPartition& id, const HostedLog& w
                        "records, stop the broker, move any directory of that name away, and rename it back");
   if (evidence.may_be_outdated)
     p_.logger.limited(io::Level::kError, "log",
-                      describe_outdated_log(where.topic, id.partition, p_.self, *replicas_.assigned(id)));
+                      describe_outdated_log(replicas_.image(), where.topic, id.partition, p_.self,
+                                            *replicas_.assigned(id)));
   if (verdict.must_report) unreported_.insert(id);
   return verdict;
 }

@@ -280,6 +280,37 @@ void DataDirectories::remove(Place place, Done done) {
       std::move(done));
 }
 
+void DataDirectories::keep(Place place, Uuid topic_id, bool was_closed,
+                           std::move_only_function<void(Result<std::string>)> done) {
+  change<Result<std::string>>(
+      place.root,
+      [name = std::move(place.name), topic_id, was_closed](LogDirectory& directory) {
+        return directory.keep(name, topic_id, was_closed);
+      },
+      [this, root = place.root, done = std::move(done)](Result<std::string> renamed) mutable {
+        if (renamed) --roots_[root].partitions;
+        done(std::move(renamed));
+      });
+}
+
+void DataDirectories::move_back(Place kept, std::string name, Done done) {
+  change<Status>(
+      kept.root,
+      [from = std::move(kept.name), name = std::move(name)](LogDirectory& directory) {
+        return directory.move_back(from, name);
+      },
+      [this, root = kept.root, done = std::move(done)](Status moved) mutable {
+        if (moved) ++roots_[root].partitions;
+        done(std::move(moved));
+      });
+}
+
+void DataDirectories::drop_kept(Place kept, Done done) {
+  change<Status>(
+      kept.root, [name = std::move(kept.name)](LogDirectory& directory) { return directory.drop_kept(name); },
+      std::move(done));
+}
+
 void DataDirectories::write_checkpoint(size_t root, CheckpointKind kind, OffsetCheckpoint offsets,
                                        Done done) {
   change<Status>(

@@ -79,6 +79,11 @@ class DataDirectories {
   void rename(Place place, LogDirectoryKind to, Uuid random_id, std::unique_ptr<Log> log,
               std::move_only_function<void(Result<std::string>)> done);
   void remove(Place place, Done done);
+  // As in LogDirectory. The log has been destroyed.
+  void keep(Place place, Uuid topic_id, bool was_closed,
+            std::move_only_function<void(Result<std::string>)> done);
+  void move_back(Place kept, std::string name, Done done);
+  void drop_kept(Place kept, Done done);
   void write_checkpoint(size_t root, CheckpointKind kind, OffsetCheckpoint offsets, Done done);
   // The last act: closes the logs, writes the checkpoints, then the clean-shutdown marker if it may.
   struct Closing {

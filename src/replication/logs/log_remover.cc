@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "log/state/segment_names.h"
+#include "metadata/deleted_topics.h"
 
 namespace moldau {
 namespace {
@@ -55,7 +56,8 @@ void free_removed_batches(const LogRemover::Parts& p, size_t root) {
 LogRemover::LogRemover(Parts parts) : p_(std::move(parts)), full_(p_.directories.roots()) {
   for (size_t root = 0; root < p_.directories.roots(); ++root)
     for (const FoundLog& log : p_.directories.root(root).found())
-      if (log.parsed.kind == LogDirectoryKind::kDelete) remove({root, log.name}, 0);
+      if (log.parsed.kind == LogDirectoryKind::kDelete && !log.is_kept())
+        remove({root, log.name}, p_.unassigned.delete_delay_ms);
 }
 
 void LogRemover::rename_and_remove(const Place& place, int64_t delay_ms, std::unique_ptr<Log> log,
@@ -79,6 +81,23 @@ void LogRemover::rename_and_remove(const Place& place, int64_t delay_ms, std::un
       });
 }
 
+void LogRemover::rename_and_keep(const TopicPartition& id, const Place& place, std::unique_ptr<Log> log,
+                                 io::Task renamed) {
+  kept_.keep(id, place, std::move(log), false,
+             [this, id, place, renamed = std::move(renamed)](const Status& kept) mutable {
+               if (!kept && p_.directories.may_heal(place.root) && !stopped_) {
+                 p_.logger.limited(io::Level::kWarn, "log", kept.error().message + "; will try again");
+                 return retries_.add(
+                     [this, id, place, renamed = std::move(renamed)]() mutable {
+                       rename_and_keep(id, place, nullptr, std::move(renamed));
+                     },
+                     kRetryAfterShortageMs);
+               }
+               if (!kept) p_.fail_root(place.root, kept.error());
+               renamed();
+             });
+}
+
 void LogRemover::remove(const Place& deleted, int64_t delay_ms) {
   if (delay_ms > 0 && !is_full(deleted.root))
     return removals_.add([this, deleted] { remove(deleted, 0); }, delay_ms);
@@ -92,11 +111,19 @@ void LogRemover::remove(const Place& deleted, int64_t delay_ms) {
 
 bool LogRemover::was_removed(const ClusterImage& image, const FoundLog& log) const {
   const auto& proof = p_.unassigned.was_removed;
+  if (log.topic_id && find_kept_topic(image, *log.topic_id)) return true;
   return log.topic_id && proof && proof(image, {*log.topic_id, log.parsed.partition});
 }
 
 void LogRemover::dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why,
                          Renamed done) {
+  if (log.parsed.kind == LogDirectoryKind::kLog && log.topic_id && find_kept_topic(image, *log.topic_id))
+    return kept_.keep({*log.topic_id, log.parsed.partition}, {root, log.name}, nullptr,
+                      p_.directories.root(root).clean_shutdown(),
+                      [this, root, done = std::move(done)](const Status& kept) mutable {
+                        if (!kept) not_renamed(root, kept.error());
+                        done(kept.has_value());
+                      });
   if (!was_removed(image, log)) return rename_to_stray({root, log.name}, why, nullptr, std::move(done));
   auto on_renamed = [this, root, path = p_.directories.root(root).path_of(log.name),
                      moved = image.topic(*log.topic_id) != nullptr,
@@ -157,6 +184,7 @@ void LogRemover::on_full(size_t root) {
     }
   }
   full_[root]->last = now;
+  kept_.free_space(root, INT64_MAX);
   hurry();
 }
 
@@ -171,6 +199,7 @@ void LogRemover::hurry() {
 
 void LogRemover::stop() {
   stopped_ = true;
+  kept_.stop();
   retries_.hurry();
 }
 

@@ -7,7 +7,7 @@
 
 #include "io/random.h"
 #include "metadata/cluster_image.h"
-#include "replication/logs/hosted_logs.h"
+#include "replication/logs/kept_logs.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {
@@ -36,6 +36,11 @@ class LogRemover {
   // Closes `log`, if there is one. `renamed` runs when the name is free, or the log directory has failed.
   void rename_and_remove(const Place& place, int64_t delay_ms, std::unique_ptr<Log> log, io::Task renamed);
   void remove(const Place& deleted, int64_t delay_ms);
+  // The same as rename_and_remove() for a topic that can be undeleted.
+  void rename_and_keep(const TopicPartition& id, const Place& place, std::unique_ptr<Log> log,
+                       io::Task renamed);
+  KeptLogs& kept() { return kept_; }
+  const KeptLogs& kept() const { return kept_; }
   // Removes the log if `image` proves that it was deleted or moved. Otherwise renames it to -stray. One attempt only:
   // `done` says whether the name is free.
   using Renamed = std::move_only_function<void(bool)>;
@@ -61,6 +66,7 @@ class LogRemover {
 
   Parts p_;
   std::vector<std::optional<Full>> full_;  // by root
+  KeptLogs kept_{{p_.lane, p_.logger, p_.directories, p_.fail_root, p_.unassigned.on_stray}};
   DelayedRemovals removals_{p_.lane};
   DelayedRemovals retries_{p_.lane};
   bool stopped_ = false;

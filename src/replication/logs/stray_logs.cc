@@ -5,13 +5,6 @@ namespace {
 
 constexpr Duration kStrayLogsCheck = std::chrono::seconds(10);
 
-int64_t stray_log_bytes(io::FileSystem& files, const std::string& path) {
-  int64_t bytes = 0;
-  for (const io::DirectoryEntry& entry : files.list(path).value_or(std::vector<io::DirectoryEntry>()))
-    bytes += files.status(path + "/" + entry.name).value_or(io::FileStatus{}).size;
-  return bytes;
-}
-
 }  // namespace
 
 StrayLogs::StrayLogs(io::Lane& lane, const DataDirectories& directories)
@@ -27,7 +20,7 @@ void StrayLogs::add(const DataDirectories::Place& place, std::string reason) {
   std::string path = directory.path_of(place.name);
   directories_.pool(place.root)
       .call(
-          lane_, [&files = directory.files(), path] { return stray_log_bytes(files, path); },
+          lane_, [&files = directory.files(), path] { return bytes_of_log_directory(files, path); },
           lifetime_.guard([this, root = place.root, path, reason = std::move(reason)](int64_t bytes) {
             roots_[root].logs[path] = {path, bytes, reason};
             if (!roots_[root].timer)

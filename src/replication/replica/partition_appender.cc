@@ -392,6 +392,27 @@ Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGua
   return end;
 }
 
+// Also below the min ISR: once there is one, the producer could add to a transaction that has ended long ago.
+void PartitionAppender::end_earlier_transactions(std::span<const TransactionMarker> markers,
+                                                 LeaderEpoch before) {
+  for (const TransactionMarker& marker : markers) {
+    if (!role_.accepts_records() || !owner_.available() || checkpoint_.holds_appends() ||
+        log().pending_open())
+      return;
+    const ProducerEntry* entry = log().producers().find(marker.producer.id);
+    if (!entry || !entry->in_transaction() ||
+        log().leader_epochs().epoch_for_offset(entry->transaction_start) >= before)
+      continue;
+    std::string batch = build_marker_batch(marker, host_.stamp_ms());
+    const auto appended = log().append_as_leader({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
+                                                 {.origin = AppendOrigin::kCoordinator,
+                                                  .leader_epoch = role_.leader()->epoch(),
+                                                  .now_ms = host_.stamp_ms()});
+    owner_.note_append(appended);
+    if (appended) role_.show_when_durable();
+  }
+}
+
 std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms) {
   return build_end_transaction(
       {.timestamp = now_ms, .producer_id = marker.producer.id, .producer_epoch = marker.producer.epoch},

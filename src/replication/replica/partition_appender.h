@@ -50,6 +50,8 @@ class PartitionAppender {
   // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, and the log's.
   Result<Offset> append_own(MutableBytes batch, VerificationGuard guard = kNoVerificationGuard,
                             int16_t transaction_version = 0);
+  // Appends those markers whose producers have a transaction open since a leader epoch below `before`.
+  void end_earlier_transactions(std::span<const TransactionMarker> markers, LeaderEpoch before);
 
   bool has_room_for(const AppendCall& call) const { return appends_.has_room_for(call); }
   // Counts a request, and remembers its batch if it was refused. append() calls this itself.

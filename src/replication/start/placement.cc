@@ -18,6 +18,7 @@ LogAction unassigned_action(LogState state) {
 LogAction opening_action(const PlacementFacts& facts) {
   if (facts.name_busy) return LogAction::kKeepOffline;
   if (facts.own_log) return facts.other_logs ? LogAction::kSetAside : LogAction::kLoad;
+  if (facts.kept_log) return facts.other_logs ? LogAction::kSetAside : LogAction::kMoveBack;
   if (facts.starting && facts.unopened_directory) return LogAction::kLose;
   if (facts.missing && facts.leader == LedBy::kNone) return LogAction::kKeepMissing;
   if (facts.future) return facts.other_logs ? LogAction::kSetAside : LogAction::kPromote;

@@ -29,7 +29,8 @@ enum class LogAction : uint8_t {
   kForget,
   kSetAside,  // the other directories of its name; then decide again
   kLoad,
-  kPromote,  // a future directory, and load it
+  kPromote,   // a future directory, and load it
+  kMoveBack,  // the kept log of an undeleted topic, and load it
   kCreate,
   kQueue,
   kKeepMissing,
@@ -50,6 +51,7 @@ struct PlacementFacts {
   bool unopened_directory = false;  // one of log.dirs could not be opened, and may have it
   bool missing = false;             // by its verdict, and the controller can give it up on request
   bool lacks_store = false;         // its topic is tiered, and this broker has no remote store
+  bool kept_log = false;            // from before its topic was deleted
 };
 
 LogAction next_action(LogState state, const PlacementFacts& facts);

@@ -9,6 +9,7 @@ namespace moldau::server {
 namespace {
 
 constexpr Duration kSizeSurveyInterval = std::chrono::seconds(30);
+constexpr int64_t kChecksAhead = 3;
 constexpr ptrdiff_t kMaxReportedReplicas = 32, kMaxReportedNewReplicas = 200;
 
 bool is_stored_in(const Partition& partition, std::string_view directory) {
@@ -46,6 +47,10 @@ bool BrokerDisks::on_checked(const io::DiskReserve& disk) {
   if (!root) return false;
   const bool full = disk.is_full();
   if (full) p_.assignment.on_root_full(*root);
+  // The logs of deleted topics go before a producer is refused, also if the next checks find the disk filling as fast.
+  const int64_t usable = disk.space().usable_bytes;
+  const int64_t used = std::max<int64_t>(std::exchange(surveys_[*root].checked_bytes, usable) - usable, 0);
+  p_.assignment.kept_logs().free_space(*root, (2 * disk.reserve_bytes()) + (kChecksAhead * used) - usable);
   survey_if_due(*root, disk);
   return p_.directories.set_full(*root, full);
 }
@@ -109,8 +114,8 @@ std::vector<protocol::BrokerHeartbeatRequest::DiskUsage> BrokerDisks::usage() co
   for (const io::DiskReserve* disk : p_.monitor.online())
     if (const auto root = root_of(disk->directory()))
       out.push_back({p_.directories.id(*root).value_or(Uuid()), disk->space().total_bytes,
-                     disk->space().usable_bytes, disk->reserve_bytes(), surveys_[*root].largest,
-                     surveys_[*root].replica_bytes});
+                     disk->space().usable_bytes + p_.assignment.kept_logs().bytes(*root),
+                     disk->reserve_bytes(), surveys_[*root].largest, surveys_[*root].replica_bytes});
   return out;
 }
 

@@ -40,6 +40,7 @@ class BrokerDisks {
     int64_t usable_bytes = 0;  // the free space, when it began
     ReplicaSizes largest;
     int64_t replica_bytes = -1;
+    int64_t checked_bytes = 0;  // free at the last check
   };
 
   std::optional<size_t> root_of(const std::string& directory) const;

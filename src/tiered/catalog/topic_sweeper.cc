@@ -4,6 +4,7 @@
 
 #include "base/history_number.h"
 #include "metadata/backup/topic_restore.h"
+#include "metadata/deleted_topics.h"
 #include "protocol/messages/alter_partition.h"
 #include "tiered/object_layout.h"
 #include "tiered/restore/driver/note_writer.h"
@@ -25,7 +26,9 @@ void TopicSweeper::on_image() {
   if (image.topic_ids().same_as(before.topic_ids()) && image.configs().same_as(before.configs()) &&
       image.epoch() == before.epoch())
     return;
-  std::erase_if(removals_, [&](const auto& entry) { return image.topic(entry.first) != nullptr; });
+  std::erase_if(removals_, [&](const auto& entry) {
+    return image.topic(entry.first) || find_kept_topic(image, entry.first);
+  });
   std::vector<Uuid> ids = topic_.tiered_topics();
   for (const auto& [id, known] : known_) ids.push_back(id);
   for (const Uuid& id : ids) {
@@ -63,7 +66,7 @@ bool TopicSweeper::has_vanished(const Uuid& id) const {
 }
 
 void TopicSweeper::begin(const Uuid& id) {
-  if (removals_.contains(id)) return;
+  if (removals_.contains(id) || find_kept_topic(topic_.image(), id)) return;
   Removal& removal = removals_[id];
   removal.began = parts_.now();
   pause(removal, {});

@@ -1,4 +1,5 @@
-// TopicSweeper: marks the segments of deleted topics for deletion, and removes their leader notes.
+// TopicSweeper: marks the segments of deleted topics for deletion, and removes their leader notes. It waits while a topic can be
+// undeleted.
 //
 // A topic that is missing from the image need not be deleted: the image may lag, or the metadata may come from a backup.
 // Invariant "proven deletion": segments are marked only if

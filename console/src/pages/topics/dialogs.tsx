@@ -3,9 +3,10 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { asApiError, call, topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
+import { usePoll } from "../../api/use_poll";
 import { href, links, parseInteger, queryText } from "../../lib/address";
 import { parsePairs } from "../../lib/data";
-import { counted } from "../../lib/format";
+import { counted, duration } from "../../lib/format";
 import { Dialog } from "../../parts/dialog";
 import { TextArea, TextField } from "../../parts/fields";
 
@@ -79,6 +80,7 @@ export function AddPartitions(props: TopicDialogProps & { present: number; onDon
 export function DeleteTopic({ topic, onClose }: TopicDialogProps): VNode {
   // The name may belong to a new topic by the time the user confirms.
   const [opened] = useState(() => call<Api["Topic"]>("GET", topicPath(topic, "?limit=1")).catch(asApiError));
+  const keptMs = usePoll<Api["DeletedTopicList"]>("/deleted-topics", null).data?.retention_ms;
   const remove = async (): Promise<void> => {
     const found = await opened;
     if (found instanceof Error) throw found;
@@ -87,7 +89,11 @@ export function DeleteTopic({ topic, onClose }: TopicDialogProps): VNode {
   };
   return (
     <Dialog title="Delete the topic" verb="Delete" confirm={topic} submit={remove} onClose={onClose}>
-      <p>All its records are deleted. This cannot be undone.</p>
+      <p>
+        All its records are deleted.{" "}
+        {keptMs === 0 && "This cannot be undone."}
+        {!!keptMs && `You can undelete it for ${duration(keptMs)}, unless other topics need its disk space.`}
+      </p>
     </Dialog>
   );
 }

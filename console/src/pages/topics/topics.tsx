@@ -12,6 +12,7 @@ import { PageHeader, TopicLink } from "../../parts/layout";
 import { ReassignButton } from "../../parts/reassign";
 import { Badge, Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, pageOf } from "../../parts/table";
+import { DeletedTopics } from "./deleted";
 import { CreateTopic } from "./dialogs";
 
 /** Unconfirmed: a leader did not respond, and the controller may not have acted on that yet. */
@@ -118,8 +119,17 @@ export function TopicsPage({ address }: { address: Address }): VNode {
             checked={address.query.has("internal")}
             onChange={(internal) => changeQuery({ internal: internal || undefined, from: undefined })}
           />
+          <Checkbox
+            label="Deleted topics"
+            checked={address.query.has("deleted")}
+            onChange={(deleted) => changeQuery({ deleted: deleted || undefined, from: undefined })}
+          />
         </div>
-        <Loaded from={list}>{(data) => <TopicTable list={data} address={address} />}</Loaded>
+        {address.query.has("deleted") ? (
+          <DeletedTopics address={address} />
+        ) : (
+          <Loaded from={list}>{(data) => <TopicTable list={data} address={address} />}</Loaded>
+        )}
       </section>
     </>
   );

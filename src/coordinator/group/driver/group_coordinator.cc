@@ -237,6 +237,7 @@ void GroupCoordinator::serve(const protocol::OffsetCommitRequest& request, Comma
   operate(request.group_id, std::move(command),
           [&, ends = std::move(ends)](HostedGroups& groups, const auto& client, Moment now) {
             if (ends) return groups.shard().offset_manager().copy(request, *ends, now.wall_ms);
+            groups.note_commit(request);
             return groups.shard().commit(request, client, now, groups.deleted_topics());
           });
 }

@@ -7,8 +7,10 @@
 
 #include "base/assert.h"
 #include "base/java_text.h"
+#include "coordinator/group/offsets/kept_offsets.h"
 #include "coordinator/group/offsets/offset_rewind.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/lost_ends.h"
 
 namespace moldau {
@@ -104,6 +106,7 @@ GroupSamples HostedGroups::sample(std::string_view from, size_t max_items) const
 }
 
 void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& change) {
+  image_ = change.image;
   shard_.on_image(change.image, *change.delta);
   shard_.set_expiry_paused(pauses_cleanup(*change.image));
   if (const size_t groups = shard_.groups().all().size(); groups > 0)
@@ -111,6 +114,7 @@ void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& chang
                                             shard_.offsets().size(), identity_.name));
   (void)perform(operation, shard_.loaded(operation.now()));
   note_deleted_topics(*change.delta);
+  move_offsets(operation, nullptr);
   // Topics may have been deleted while the partition had no coordinator. The image has seen every topic in the log, because an
   // earlier coordinator stopped before the change of leadership that this image has.
   remove_unknown_topics(operation, *change.image);
@@ -121,13 +125,16 @@ void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& chang
 void HostedGroups::remove_unknown_topics(ShardOperation& operation, const ClusterImage& image) {
   const bool paused = pauses_cleanup(image);
   remove_offsets(operation, [&](std::string_view name, const Uuid& id) {
+    if (holds_kept_offsets(name) || find_kept_topic(image, id)) return false;
     const TopicImage* named = image.topic(name);
     return named ? !id.is_zero() && named->id != id : !paused;
   });
 }
 
 void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change) {
+  image_ = change.image;
   shard_.on_image(change.image, *change.delta);
+  if (changes_deletion_notes(*change.delta)) move_offsets(operation, change.delta.get());
   const bool paused = pauses_cleanup(*change.image);
   shard_.set_expiry_paused(paused);
   const auto is_creation = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kCreated; };
@@ -146,14 +153,48 @@ void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change
   });
 }
 
-// False if the change deleted no topic.
+// False if the change deleted no topic for good.
 bool HostedGroups::note_deleted_topics(const ClusterDelta& delta) {
   std::vector<Uuid> deleted;
-  delta.each_topic(TopicChange::Kind::kDeleted,
-                   [&](const Uuid& id, const TopicChange& /*change*/) { deleted.push_back(id); });
+  delta.each_topic(TopicChange::Kind::kDeleted, [&](const Uuid& id, const TopicChange& /*change*/) {
+    if (!find_kept_topic(*image_, id)) deleted.push_back(id);
+  });
   if (deleted.empty()) return false;
   deleted_topics_ = std::move(deleted);
   return true;
+}
+
+void HostedGroups::note_commit(const protocol::OffsetCommitRequest& request) {
+  if (!image_ || !image_->configs(kDeletedTopicsResource.type, kDeletedTopicsResource.name)) return;
+  for (const auto& topic : request.topics) is_move_due_ |= !image_->topic(topic.topic_id);
+}
+
+// A running consumer has its own position, which may be that in another topic with the name. So it must fetch the group's again.
+void HostedGroups::move_offsets(ShardOperation& operation, const ClusterDelta* delta) {
+  const auto plan = [&] {
+    return move_kept_offsets(shard_.offsets(), *image_, delta ? delta->before.get() : nullptr);
+  };
+  KeptOffsetsPlan planned = plan();
+  is_move_due_ = false;
+  awaits_transactions_ = planned.awaits_transactions;
+  if (!planned.effects.records.empty()) correct_offsets(operation, [&] { return plan().effects; });
+  if (delta)
+    delta->each_topic(TopicChange::Kind::kCreated, [&](const Uuid& id, const TopicChange& change) {
+      if (!find_kept_topic(*delta->before, id)) return;
+      for (const auto& [name, group] : shard_.groups().all()) planned.restored.emplace(name, change.name);
+    });
+  for (const auto& [group, topic] : planned.restored) remove_members(operation, group, topic);
+}
+
+void HostedGroups::remove_members(ShardOperation& operation, const std::string& group,
+                                  std::string_view topic) {
+  const Group* found = shard_.groups().find(group);
+  if (!found || !found->is_subscribed_to(topic)) return;
+  const std::string reason = fmt::format("topic {} was undeleted", topic);
+  for (size_t steps = found->size(); steps > 0 && found && !found->is_empty(); --steps) {
+    (void)perform(operation, shard_.remove_members(group, reason, operation.now()));
+    found = shard_.groups().find(group);
+  }
 }
 
 void HostedGroups::remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted) {
@@ -183,11 +224,13 @@ void HostedGroups::correct_offsets(ShardOperation& operation, const std::functio
 }
 
 std::optional<Instant> HostedGroups::next_deadline() const {
+  if (is_move_due_) return Instant();
   const std::optional<Instant> groups = shard_.next_deadline(), changes = share_changes_.next_deadline();
   return !groups || (changes && *changes < *groups) ? changes : groups;
 }
 
 void HostedGroups::on_deadline(ShardOperation& operation) {
+  if (is_move_due_) return move_offsets(operation, nullptr);
   if (share_changes_.resume_due(operation)) return;
   (void)perform(operation, shard_.expire(operation.now()));
 }

@@ -64,6 +64,8 @@ class HostedGroups final : public Shard {
   CallId park_sync(Callback reply) { return syncs_.emplace(++last_call_, std::move(reply)).first->first; }
   // The topics of the last change that deleted any, sorted. Request handlers learn of a deletion later than the shard.
   const std::vector<Uuid>& deleted_topics() const { return deleted_topics_; }
+  // Before a commit. Such a late one is stored if its topic can be undeleted, and then set aside.
+  void note_commit(const protocol::OffsetCommitRequest& request);
   GroupSamples sample(std::string_view from, size_t max_items) const;
   // For a group of either kind. The result has only its id, and its rebalances or GROUP_ID_NOT_FOUND.
   protocol::DescribeGroupsResponse::DescribedGroup describe_rebalances(std::string_view group,
@@ -76,6 +78,7 @@ class HostedGroups final : public Shard {
   }
   void replay_end_transaction(ProducerId producer, bool committed) override {
     shard_.replay_end_transaction(producer, committed);
+    is_move_due_ |= awaits_transactions_;
   }
   void on_loaded(ShardOperation& operation, const ImageChange& change) override;
   void on_image(ShardOperation& operation, const ImageChange& change) override;
@@ -87,6 +90,8 @@ class HostedGroups final : public Shard {
   void note_event(GroupEvent& event, bool took_effect, WallMs now);
   void remove_unknown_topics(ShardOperation& operation, const ClusterImage& image);
   bool note_deleted_topics(const ClusterDelta& delta);
+  void move_offsets(ShardOperation& operation, const ClusterDelta* delta);
+  void remove_members(ShardOperation& operation, const std::string& group, std::string_view topic);
   void remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted);
   void rewind_offsets(ShardOperation& operation, const ClusterImage& image);
   void correct_offsets(ShardOperation& operation, const std::function<Effects()>& plan);
@@ -98,7 +103,9 @@ class HostedGroups final : public Shard {
   ShareStateChanges share_changes_;
   RebalanceHistory rebalances_;
   MemberUsers users_;
+  std::shared_ptr<const ClusterImage> image_;
   std::vector<Uuid> deleted_topics_;
+  bool awaits_transactions_ = false, is_move_due_ = false;  // see KeptOffsetsPlan
   CallId last_call_ = 0;
   absl::btree_map<CallId, Callback> joins_;  // ordered, so that a simulator seed replays
   absl::btree_map<CallId, Callback> syncs_;

@@ -5,6 +5,7 @@
 
 #include "base/java_text.h"
 #include "base/simulation_hooks.h"
+#include "coordinator/group/offsets/kept_offsets.h"
 
 namespace moldau {
 namespace {
@@ -153,6 +154,7 @@ protocol::OffsetFetchResponse::OffsetFetchResponseGroup OffsetManager::fetch(
   if (!request.topics) {
     if (!committed) return out;
     for (const auto& [topic, partitions] : *committed) {
+      if (holds_kept_offsets(topic)) continue;
       auto& answered = out.topics.emplace_back();
       answered.name = arena.keep(topic);
       for (const auto& [partition, offset] : partitions.all())

@@ -3,6 +3,7 @@
 #include <limits>
 #include <utility>
 
+#include "metadata/deleted_topics.h"
 #include "protocol/coordinator/share_group_current_member_assignment.h"
 #include "protocol/coordinator/share_group_member_metadata.h"
 #include "protocol/coordinator/share_group_metadata.h"
@@ -210,14 +211,22 @@ void Draft::remove_member(std::string_view member) {
 }
 
 void Draft::set_state(StatePartitions state, const ClusterImage& image) {
-  const auto existing = [&](Assignment& partitions) {
-    std::erase_if(partitions, [&](const TopicPartition& id) { return !image.partition(id); });
+  Arena names;
+  // The positions in a deleted topic stay for as long as it can be undeleted.
+  const auto existing = [&](Assignment& partitions, bool with_kept) {
+    std::erase_if(partitions, [&](const TopicPartition& id) {
+      return !image.partition(id) && !(with_kept && find_kept_topic(image, id.topic_id));
+    });
     membership::sort_unique(partitions);
     auto topics = by_topic<StateValue::TopicPartitionsInfo>(partitions);
-    for (auto& topic : topics) topic.topic_name = image.topic(topic.topic_id)->name;
+    for (auto& topic : topics) {
+      const TopicImage* live = image.topic(topic.topic_id);
+      topic.topic_name =
+          live ? std::string_view(live->name) : names.keep(find_kept_topic(image, topic.topic_id)->name);
+    }
     return topics;
   };
-  StateValue value{existing(state.initializing), existing(state.initialized), {}};
+  StateValue value{existing(state.initializing, false), existing(state.initialized, true), {}};
   std::erase_if(state.deleting, [&](const Uuid& id) { return !image.topic(id); });
   membership::sort_unique(state.deleting);
   for (const Uuid& id : state.deleting) value.deleting_topics.push_back({id, image.topic(id)->name});

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/share/share_state.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/features.h"
 
 namespace moldau::share_group {
@@ -131,11 +132,12 @@ void StatePlanner::on_image(const ClusterDelta& delta) {
   std::vector<Uuid> deleted;
   delta.each_topic(TopicChange::Kind::kDeleted,
                    [&](const Uuid& id, const auto& /*change*/) { deleted.push_back(id); });
-  if (deleted.empty() && delta.features.empty()) return;
+  const bool concerns_all = !delta.features.empty() || changes_deletion_notes(delta);
+  if (deleted.empty() && !concerns_all) return;
   for (const auto& [id, any] : groups_.all()) {
     auto* group = dynamic_cast<ShareGroup*>(any.get());
     const auto is_listed = [&](const Uuid& topic) { return lists_topic(*group->state, topic); };
-    if (!group || (delta.features.empty() && std::ranges::none_of(deleted, is_listed))) continue;
+    if (!group || (!concerns_all && std::ranges::none_of(deleted, is_listed))) continue;
     remember_deleted_topics(*group, deleted, delta);
     schedule(id);
   }

@@ -5,6 +5,7 @@
 
 #include "base/simulation_hooks.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::share_state {
@@ -124,7 +125,9 @@ void HostedStates::on_image(ShardOperation& operation, const ImageChange& change
   restart_lost_positions(operation);  // the ISR may have been too small
   const auto is_deletion = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kDeleted; };
   const bool resumes = pauses_cleanup(*change.delta->before) && !pauses_cleanup(*image_);
-  if (resumes || std::ranges::any_of(change.delta->topics, is_deletion)) remove_deleted_topics(operation);
+  if (resumes || changes_deletion_notes(*change.delta) ||
+      std::ranges::any_of(change.delta->topics, is_deletion))
+    remove_deleted_topics(operation);
 }
 
 void HostedStates::on_unloaded() {
@@ -147,8 +150,9 @@ void HostedStates::on_deadline(ShardOperation& operation) {
 
 void HostedStates::remove_deleted_topics(ShardOperation& operation) {
   removal_at_.reset();
-  auto tombstones = shard_.plan_deleted_topics(
-      [this](const Uuid& id) { return !image_->topic(id) && !pauses_cleanup(*image_); });
+  auto tombstones = shard_.plan_deleted_topics([this](const Uuid& id) {
+    return !image_->topic(id) && !find_kept_topic(*image_, id) && !pauses_cleanup(*image_);
+  });
   if (store(operation, std::move(tombstones)) != ErrorCode::kNone)
     removal_at_ = operation.now().now + kStateRemovalRetry;
   after_change(operation);

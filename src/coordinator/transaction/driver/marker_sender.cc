@@ -65,10 +65,11 @@ std::vector<ErrorCode> marker_errors(const std::vector<PendingMarker>& items,
 
 }  // namespace
 
-MarkerSender::MarkerSender(const ChannelParts& parts, ports::TransactionsPort& local,
+MarkerSender::MarkerSender(const ChannelParts& parts, ports::TransactionsPort& local, const KeptMarkers& kept,
                            metrics::TransactionCounts& counts)
     : LeaderChannel(parts, fmt::format("broker-{}-txn-marker-sender", parts.self.value)),
       local_(local),
+      kept_(kept),
       counts_(counts) {}
 
 void MarkerSender::deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
@@ -84,8 +85,12 @@ std::expected<ItemDestination, ErrorCode> MarkerSender::destination_of(const Pen
   const TopicImage* topic = image().topic(item.partition.topic);
   const PartitionRegistration* partition =
       topic ? topic->partition(PartitionId(item.partition.index)) : nullptr;
-  if (!partition || !item.transaction->sender.alive()) return std::unexpected(ErrorCode::kNone);
-  return destination(*topic, *partition);
+  if (!item.transaction->sender.alive()) return std::unexpected(ErrorCode::kNone);
+  if (partition) return destination(*topic, *partition);
+  // This broker has the marker noted, and then finds no such partition. The next attempt sees the note.
+  if (kept_.is_due(item.partition, item.transaction->marker.producer.id))
+    return ItemDestination{parts().self, {}};
+  return std::unexpected(ErrorCode::kNone);
 }
 
 // The response identifies a marker by its producer id. Two transactions of one producer, which a shard and its successor may have

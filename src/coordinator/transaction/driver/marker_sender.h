@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "coordinator/runtime/leader_channel.h"
+#include "coordinator/transaction/driver/kept_markers.h"
 #include "coordinator/transaction/transaction_counts.h"
 #include "ports/transactions.h"
 
@@ -25,7 +26,8 @@ struct PendingMarker {
 
 class MarkerSender final : public LeaderChannel<PendingMarker> {
  public:
-  MarkerSender(const ChannelParts& parts, ports::TransactionsPort& local, metrics::TransactionCounts& counts);
+  MarkerSender(const ChannelParts& parts, ports::TransactionsPort& local, const KeptMarkers& kept,
+               metrics::TransactionCounts& counts);
 
   // `done` runs once all partitions have the marker, unless `sender` ends first. Without partitions it runs at once.
   void deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
@@ -38,6 +40,7 @@ class MarkerSender final : public LeaderChannel<PendingMarker> {
   void on_result(PendingMarker item, ErrorCode error) override;
 
   ports::TransactionsPort& local_;  // gets the items for this broker
+  const KeptMarkers& kept_;
   metrics::TransactionCounts& counts_;
 };
 

@@ -65,7 +65,9 @@ TransactionCoordinator::TransactionCoordinator(Parts parts)
                                p_.options.listener,
                                p_.options.request_timeout,
                                internal_limit("marker connections per broker", kMaxChannelConnections)};
-    state.markers = std::make_unique<MarkerSender>(channel, *this, state.counts);
+    state.kept = std::make_unique<KeptMarkers>(*lane, p_.controller, p_.options.max_timeout_ms);
+    state.hold = std::make_unique<CommitHold>(*lane);
+    state.markers = std::make_unique<MarkerSender>(channel, *this, *state.kept, state.counts);
     state.verifier =
         std::make_unique<TransactionVerifier>(channel, *this, state.counts, p_.options.add_backoff);
     PartitionLane& partitions = p_.partitions.lane(lanes_.size() - 1);
@@ -97,6 +99,7 @@ void TransactionCoordinator::apply(const ImageChange& change) {
   for (size_t lane = 0; lane < lanes_.size(); ++lane) {
     p_.runtime.lanes()[lane]->run([&state = *lanes_[lane], image = change.image] {
       state.image = image;
+      state.kept->on_image(image);
       state.markers->on_image(image);
       state.verifier->on_image(image);
       state.hanging->on_image(image);
@@ -110,6 +113,8 @@ void TransactionCoordinator::close(io::Task done) {
     io::fan_out(
         p_.runtime.control_lane(), p_.runtime.lanes(),
         [this](size_t lane, io::Task finished) {
+          lanes_[lane]->hold->end();
+          lanes_[lane]->kept->close();
           lanes_[lane]->markers->close();
           lanes_[lane]->verifier->close();
           lanes_[lane]->hanging->close();
@@ -171,6 +176,10 @@ void TransactionCoordinator::add_partitions(io::Lane& from, AddPartitions reques
 
 void TransactionCoordinator::end_transaction(io::Lane& from, EndTransaction request,
                                              ports::ProducerDone done) {
+  if (CommitHold& hold = *state_of(from).hold; request.commit && hold.holds())
+    return hold.add([this, &from, request = std::move(request), done = std::move(done)]() mutable {
+      end_transaction(from, std::move(request), std::move(done));
+    });
   std::string id = request.transactional_id;
   submit(from,
          {std::move(id),
@@ -180,10 +189,33 @@ void TransactionCoordinator::end_transaction(io::Lane& from, EndTransaction requ
           as_producer(std::move(done))});
 }
 
+void TransactionCoordinator::hold_commits(io::Lane& from, bool hold, io::Task done) {
+  io::fan_out(
+      from, p_.runtime.lanes(),
+      [this, hold](size_t lane, io::Task finished) {
+        hold ? lanes_[lane]->hold->begin() : lanes_[lane]->hold->end();
+        finished();
+      },
+      std::move(done));
+}
+
 // ---- markers for this broker's partitions
 
 void TransactionCoordinator::write_markers(io::Lane& from, std::vector<ports::PartitionMarker> markers,
                                            ports::ErrorsDone done) {
+  KeptMarkers& kept = *state_of(from).kept;
+  const auto is_due = [&](const ports::PartitionMarker& each) {
+    return kept.is_due(each.partition, each.marker.producer.id);
+  };
+  if (std::ranges::none_of(markers, is_due)) return append_markers(from, std::move(markers), std::move(done));
+  kept.note(markers, [this, &from, markers, done = std::move(done)](bool is_noted) mutable {
+    if (is_noted) return append_markers(from, std::move(markers), std::move(done));
+    done(std::vector(markers.size(), ErrorCode::kNotLeaderOrFollower));
+  });
+}
+
+void TransactionCoordinator::append_markers(io::Lane& from, std::vector<ports::PartitionMarker> markers,
+                                            ports::ErrorsDone done) {
   const std::shared_ptr<const ClusterImage> image = state_of(from).image;
   const auto results = std::make_shared<MarkerResults>(
       MarkerResults{std::vector(markers.size(), ErrorCode::kUnknownTopicOrPartition), std::move(done)});

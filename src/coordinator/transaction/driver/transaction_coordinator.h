@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "coordinator/runtime/coordinator_runtime.h"
+#include "coordinator/transaction/driver/commit_hold.h"
 #include "coordinator/transaction/driver/hanging_transactions.h"
 #include "coordinator/transaction/driver/hosted_transactions.h"
 #include "coordinator/transaction/driver/transaction_verifier.h"
@@ -31,6 +32,7 @@ class TransactionCoordinator final : public ports::TransactionsPort {
     ports::ProducerIdsPort& producer_ids;
     BrokerId self;
     TransactionOptions options;
+    ports::ControllerPort* controller = nullptr;  // null: deleted topics get no markers
   };
 
   // Before any partition exists.
@@ -55,11 +57,14 @@ class TransactionCoordinator final : public ports::TransactionsPort {
             ports::Answer<protocol::ListTransactionsResponse> done) override;
   void write_markers(io::Lane& from, std::vector<ports::PartitionMarker> markers,
                      ports::ErrorsDone done) override;
+  void hold_commits(io::Lane& from, bool hold, io::Task done) override;
 
  private:
   struct alignas(64) LaneState {
     std::shared_ptr<const ClusterImage> image = std::make_shared<const ClusterImage>();
     metrics::TransactionCounts counts;
+    std::unique_ptr<KeptMarkers> kept;
+    std::unique_ptr<CommitHold> hold;
     std::unique_ptr<MarkerSender> markers;
     std::unique_ptr<TransactionVerifier> verifier;
     std::unique_ptr<HangingTransactions> hanging;
@@ -67,6 +72,7 @@ class TransactionCoordinator final : public ports::TransactionsPort {
 
   const LaneState& state_of(const io::Lane& lane) const;
   std::unique_ptr<HostedTransactions> make_shard(const ShardIdentity& identity);
+  void append_markers(io::Lane& from, std::vector<ports::PartitionMarker> markers, ports::ErrorsDone done);
   void submit(io::Lane& from, HostedTransactions::Request request);
 
   const Parts p_;
