@@ -78,6 +78,18 @@ schemaRegistry:
   enabled: false
   port: 8081
 
+backup:
+  # One pod runs `moldau backup run`, with the identity, the service account and the variables of the nodes. Its metrics are on port 9405.
+  enabled: false
+  # A Secret with the file store.properties, which has the rsm.config.* keys of a bucket.
+  secretName: ""
+  keep: ""  # such as 14d; empty: no point is deleted
+  extraArgs: []  # such as [--credentials, --exclude-topics, scratch-.*]
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+
 rack:
   # Spreads the pods over topologyKey, sets broker.rack, and lets consumers fetch from their own rack.
   enabled: false

@@ -57,6 +57,8 @@ def test_package_chart_keeps_each_password_in_a_secret(tmp_path):
     ("fullnameOverride: Shop", "fullnameOverride"),
     ("extraVolumes: [{name: data}]", "is taken"),
     ("extraVolumeMounts: [{name: a, mountPath: /a}]", "extraVolumes lacks"),
+    ("backup: {enabled: true}", "needs backup.secretName"),
+    ("backup: {keep: 14}", "keep"),
 ])
 def test_package_chart_refuses(tmp_path, text, message):
     (tmp_path / "values.yaml").write_text(text)
@@ -84,4 +86,28 @@ def test_package_chart_passes_values_on_as_typed(tmp_path):
     assert all(name.startswith("no") for _, name in objects)
     (line,) = (line for line in command_of(pod_of(objects["StatefulSet", "no"]))[-1].splitlines() if "|| RACK=" in line)
     assert run(["bash", "-c", f'NODE_NAME=worker; {line}; echo "$RACK"'], check=True).stdout == "a$$'$(B)\n"
-    render_chart(tmp_path, dict.fromkeys(("fullnameOverride", "podSecurityContext", "extraVolumes", "schemaRegistry")))  # as in an older chart
+    render_chart(tmp_path, dict.fromkeys(("fullnameOverride", "podSecurityContext", "extraVolumes", "schemaRegistry", "backup")))  # as in an older chart
+
+
+@pytest.mark.full
+def test_package_chart_runs_one_backup(tmp_path):
+    assert ("Deployment", "moldau-backup") not in rendered_objects(tmp_path, {})
+    backup = {"enabled": True, "secretName": "bucket", "keep": "14d", "extraArgs": ["--topics", "a.*$,it's"]}
+    objects = rendered_objects(tmp_path, {"backup": backup, "replicas": 1, "controllers": 1, "podMonitor": {"enabled": True}})
+    deployment = objects["Deployment", "moldau-backup"]
+    assert (deployment["spec"]["replicas"], deployment["spec"]["strategy"]) == (1, {"type": "Recreate"})
+    assert [volume["secret"]["secretName"] for volume in pod_of(deployment)["volumes"]] == ["bucket"]
+    labels = deployment["spec"]["template"]["metadata"]["labels"]
+    assert [name for (kind, name), item in objects.items()
+            if kind == "PodMonitor" and item["spec"]["selector"]["matchLabels"].items() <= labels.items()] == ["moldau-backup"]
+    (own_pods,) = objects["NetworkPolicy", "moldau"]["spec"]["ingress"][0]["from"]
+    assert labels["app.kubernetes.io/name"] in own_pods["podSelector"]["matchExpressions"][0]["values"]
+
+    (tmp_path / "moldau").write_text('#!/bin/sh\necho "$@" $KAFKA_RSM_CONFIG_KEY_PREFIX; cat\n')
+    (tmp_path / "moldau").chmod(0o755)
+    script = command_of(pod_of(deployment))[-1].replace("/etc/kafka/docker/run", str(ROOT / "packaging/image/run"))
+    variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "POD_IP": "::1", "KAFKA_RSM_CONFIG_KEY_PREFIX": "tiered/"}
+    done = run(["bash", "-c", script], env=variables, check=True)
+    assert done.stdout.strip() == ("backup run /etc/moldau/backup/store.properties --metrics [::1]:9405 --keep 14d --topics a.*$,it's "
+                                   "-b moldau-0.moldau-nodes.space.svc.cluster.local:9092 --command-config /proc/self/fd/0\n"
+                                   "security.protocol=PLAINTEXT")

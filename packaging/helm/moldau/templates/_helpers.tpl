@@ -53,7 +53,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ if and (.Values.schemaRegistry).enabled (not .suffix) }}{{ .Values.schemaRegistry.port | default 8081 | int }}{{ end }}
 {{- end }}
 
-{{/* Of the nodes' pods and the apply job, as JSON. A null in podSecurityContext removes a default. */}}
+{{/* Of the nodes' pods, the apply job and the backup, as JSON. A null in podSecurityContext removes a default. */}}
 {{- define "moldau.podSecurityContext" -}}
 {{- $context := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch"
     "seccompProfile" (dict "type" "RuntimeDefault") }}

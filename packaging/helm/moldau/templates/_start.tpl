@@ -91,6 +91,37 @@ set_default_jaas {{ $listener }} {{ . }} ""
 start_node
 {{- end }}
 
+{{/* For bash, after the image's script: sets `properties` to the client properties with which a command acts as the nodes do. */}}
+{{- define "moldau.nodeLogin" -}}
+protocol=PLAINTEXT properties=
+add() {
+  local value=${2//\\/\\\\}
+  properties+="$1=${value//$'\n'/\\n}"$'\n'
+}
+{{- if (.Values.tls).secretName }}
+protocol=SSL
+add ssl.truststore.type PEM
+add ssl.truststore.location /etc/moldau/tls/ca.crt
+add ssl.keystore.type PEM
+{{- with (.Values.tls).combinedKey }}
+add ssl.keystore.location /etc/moldau/tls/{{ include "moldau.shellWord" . }}
+{{- else }}
+read_secret /etc/moldau/tls/tls.key tls.secretName
+add ssl.keystore.key "$secret"
+read_secret /etc/moldau/tls/tls.crt tls.secretName
+add ssl.keystore.certificate.chain "$secret"
+{{- end }}
+[ -z "${KAFKA_SSL_KEY_PASSWORD:-}" ] || add ssl.key.password "$KAFKA_SSL_KEY_PASSWORD"
+{{- end }}
+{{- if (.Values.sasl).secretName }}
+protocol=SASL_$protocol
+read_secret /etc/moldau/sasl/node sasl.secretName
+add sasl.mechanism PLAIN
+add sasl.jaas.config "org.apache.kafka.common.security.plain.PlainLoginModule required$(jaas_option username node; jaas_option password "$secret");"
+{{- end }}
+add security.protocol $protocol
+{{- end }}
+
 {{/* Kubernetes reads $$ as $ in a command, and expands $(NAME). */}}
 {{- define "moldau.shellWord" -}}
 '{{ toString . | replace "'" "'\\''" | replace "$" "$$" }}'

@@ -62,33 +62,7 @@ spec:
                 until timeout 10 wget -q -O /dev/null "http://$host:9404/ready" 2>/dev/null; do sleep 1; done
                 servers+=${servers:+,}$host:{{ if include "moldau.secured" . }}9094{{ else }}9092{{ end }}
               done
-              protocol=PLAINTEXT properties=
-              add() {
-                local value=${2//\\/\\\\}
-                properties+="$1=${value//$'\n'/\\n}"$'\n'
-              }
-              {{- if (.Values.tls).secretName }}
-              protocol=SSL
-              add ssl.truststore.type PEM
-              add ssl.truststore.location /etc/moldau/tls/ca.crt
-              add ssl.keystore.type PEM
-              {{- with (.Values.tls).combinedKey }}
-              add ssl.keystore.location /etc/moldau/tls/{{ include "moldau.shellWord" . }}
-              {{- else }}
-              read_secret /etc/moldau/tls/tls.key tls.secretName
-              add ssl.keystore.key "$secret"
-              read_secret /etc/moldau/tls/tls.crt tls.secretName
-              add ssl.keystore.certificate.chain "$secret"
-              {{- end }}
-              [ -z "${KAFKA_SSL_KEY_PASSWORD:-}" ] || add ssl.key.password "$KAFKA_SSL_KEY_PASSWORD"
-              {{- end }}
-              {{- if (.Values.sasl).secretName }}
-              protocol=SASL_$protocol
-              read_secret /etc/moldau/sasl/node sasl.secretName
-              add sasl.mechanism PLAIN
-              add sasl.jaas.config "org.apache.kafka.common.security.plain.PlainLoginModule required$(jaas_option username node; jaas_option password "$secret");"
-              {{- end }}
-              add security.protocol $protocol
+              {{- include "moldau.nodeLogin" . | nindent 14 }}
               printf %s "$properties" |
                 moldau apply /etc/moldau/apply/cluster.yaml --timeout 60 -b "$servers" --command-config /proc/self/fd/0
           volumeMounts:

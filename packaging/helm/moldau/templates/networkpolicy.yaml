@@ -16,7 +16,7 @@ spec:
             matchLabels:
               app.kubernetes.io/instance: {{ .Release.Name | quote }}
             matchExpressions:
-              - {key: app.kubernetes.io/name, operator: In, values: [moldau, moldau-controller, moldau-apply, moldau-check]}
+              - {key: app.kubernetes.io/name, operator: In, values: [moldau, moldau-controller, moldau-apply, moldau-backup, moldau-check]}
     - from: {{ (.Values.networkPolicy).clients | default list | toJson }}
       ports:
         - port: 9092
