@@ -1,4 +1,5 @@
 # Prometheus alert rules for Moldau. They expect all nodes of a cluster, controllers included, in one job, and one job for each cluster.
+# Each `moldau backup run` needs a job of its own.
 groups:
   - name: moldau
     rules:
@@ -278,3 +279,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not copy some partitions of a mirror. `moldau mirror describe` shows why."
           runbook: "docs/operate/alerts.md#mirrors"
+
+      # The last case is a backup that no longer runs. Raise the age if --interval is over 5 minutes.
+      - alert: MoldauBackupStale
+        expr: >-
+          max by (job) (moldau_backup_point_age_seconds) > 600
+          or max by (job) (moldau_backup_has_point) == 0
+          or (max by (job) (last_over_time(moldau_backup_has_point[1d])) unless on (job) moldau_backup_has_point)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup {{ $labels.job }} has no recent point. Check that `moldau backup run` runs, and read its output."
+          runbook: "docs/operate/alerts.md#backups"
+
+      - alert: MoldauBackupIncomplete
+        expr: max by (job) (moldau_backup_behind_partitions > 0 or increase(moldau_backup_skipped_offsets_total[1h]) > 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup {{ $labels.job }} lacks records. `moldau backup list --topics` names the topics."
+          runbook: "docs/operate/alerts.md#backups"

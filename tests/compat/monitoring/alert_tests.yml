@@ -267,3 +267,37 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="MoldauControllerMissing",job="c"}', value: 1}
+
+  - name: a backup's pod is replaced, and other backups get stuck, take no first point or end
+    interval: 1m
+    input_series:
+      - {series: 'moldau_backup_has_point{job="replaced",instance="a"}', values: 1x3 stale}
+      - {series: 'moldau_backup_has_point{job="replaced",instance="b"}', values: _x6 1x24}
+      - {series: 'moldau_backup_point_age_seconds{job="replaced",instance="b"}', values: _x6 180 30x23}
+      - {series: 'moldau_backup_has_point{job="stuck",instance="a"}', values: 1x30}
+      - {series: 'moldau_backup_point_age_seconds{job="stuck",instance="a"}', values: 0+60x30}
+      - {series: 'moldau_backup_has_point{job="new",instance="a"}', values: _x10 0x20}
+      - {series: 'moldau_backup_has_point{job="ended",instance="a"}', values: 1x10 stale}
+    promql_expr_test:
+      - {eval_time: 6m, expr: *firing, exp_samples: []}
+      - {eval_time: 14m, expr: *firing, exp_samples: []}
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauBackupStale",job="stuck"}', value: 1}
+          - {labels: '{alertname="MoldauBackupStale",job="new"}', value: 1}
+          - {labels: '{alertname="MoldauBackupStale",job="ended"}', value: 1}
+
+  - name: a backup is behind during an election, another stays behind, and retention overtakes a third
+    interval: 1m
+    input_series:
+      - {series: 'moldau_backup_behind_partitions{job="election",instance="a"}', values: 0 3 3 0x20}
+      - {series: 'moldau_backup_behind_partitions{job="offline",instance="a"}', values: 0 1x22}
+      - {series: 'moldau_backup_skipped_offsets_total{job="overtaken",instance="a"}', values: 0 0 500x21}
+    promql_expr_test:
+      - {eval_time: 8m, expr: *firing, exp_samples: []}
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauBackupIncomplete",job="offline"}', value: 1}
+          - {labels: '{alertname="MoldauBackupIncomplete",job="overtaken"}', value: 1}

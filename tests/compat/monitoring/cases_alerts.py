@@ -7,6 +7,7 @@ import json
 import re
 import resource
 import time
+import types
 
 from compat.healing.small_logs import damage_at, fill
 from compat.mirror.mirroring import Mirror
@@ -17,13 +18,13 @@ from compat.tiered.support import TIERED, bucket, objects, tiered_cluster, wait_
 from harness import batches, bodies
 from harness.admin_port import metrics
 from harness.batches import batch
-from harness.broker import CONTROLLER_ID
+from harness.broker import CONTROLLER_ID, MOLDAU
 from harness.cases import case
 from harness.certificates import Authority
 from harness.client import Connection, call
 from harness.cluster import Cluster
 from harness.commands import moldau_json
-from harness.processes import free_port
+from harness.processes import Process, free_port
 from harness.stalled_disk import StalledDisk
 from harness.topics import append, create_on, create_unreplicated
 from harness.waiting import wait_until
@@ -265,3 +266,20 @@ def alerts_fire_for_a_mirror_whose_source_has_changed(context):
     recorder = Recorder(context, mirror.target)
     source.replace(t=Log().add(b"b"))
     recorder.expect("MoldauMirrorStalled", minutes=7)
+
+
+@outage_case
+def alerts_fire_for_a_backup_that_lacks_a_partition_and_then_ends(context):
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    one, two = cluster.brokers.values()
+    moldau_json(cluster, "topic create alone --replica-assignment 2")
+    target = types.SimpleNamespace(admin_port=free_port(), folder=context.folder / "store", disk=None)
+    target.folder.mkdir()
+    backup = Process([MOLDAU, "backup", "run", target.folder, "-b", one.bootstrap, "--interval", "1", "--metrics", f"127.0.0.1:{target.admin_port}"],
+                     context.folder / "backup.log")
+    backup.wait_for_line("; atomic", 60)
+    recorder = Recorder(context, target)
+    two.kill9()
+    recorder.expect("MoldauBackupIncomplete", minutes=11)
+    backup.kill9()
+    recorder.expect("MoldauBackupStale", minutes=6)

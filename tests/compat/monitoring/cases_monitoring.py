@@ -20,7 +20,7 @@ UNCLEAN = "kafka_controller_controllerstats_uncleanleaderelections_total"
 def wanted_series():
     """Pairs of a name and the labels that it must have."""
     listed = [line.split() for line in (HERE / "strimzi_series.txt").read_text().splitlines() if line and not line.startswith("#")]
-    in_rules = set(re.findall(r"\b(?:kafka|moldau|process)_\w+", RULES.read_text()))
+    in_rules = set(re.findall(r"\b(?!moldau_backup_)(?:kafka|moldau|process)_\w+", RULES.read_text()))  # no node has a backup's series
     assert UNCLEAN in in_rules
     return [(name, set(labels)) for name, *labels in listed] + [(name, set()) for name in sorted(in_rules)]
 
