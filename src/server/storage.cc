@@ -212,7 +212,7 @@ Status check_not_copied(const NodeOptions& options, const VoterSet& stored) {
   return invalid_config(fmt::format(
       "the metadata log in {} has its voters at {}, but this voter is now at {}, and its configuration names "
       "none of them. A copy of a cluster would join the original there: see "
-      "docs/operate/backup.md#on-other-machines. Only if this is no copy, but the voter itself at a new "
+      "docs/runbooks/restore.md#on-other-machines. Only if this is no copy, but the voter itself at a new "
       "address, keep the former addresses in controller.quorum.bootstrap.servers until all voters have moved",
       options.metadata_log_dir, fmt::join(addresses, ", "), own->address.text()));
 }
