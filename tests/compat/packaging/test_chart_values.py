@@ -86,7 +86,7 @@ def test_package_chart_passes_values_on_as_typed(tmp_path):
     assert all(name.startswith("no") for _, name in objects)
     (line,) = (line for line in command_of(pod_of(objects["StatefulSet", "no"]))[-1].splitlines() if "|| RACK=" in line)
     assert run(["bash", "-c", f'NODE_NAME=worker; {line}; echo "$RACK"'], check=True).stdout == "a$$'$(B)\n"
-    render_chart(tmp_path, dict.fromkeys(("fullnameOverride", "podSecurityContext", "extraVolumes", "schemaRegistry", "backup")))  # as in an older chart
+    render_chart(tmp_path, dict.fromkeys(("fullnameOverride", "podSecurityContext", "extraVolumes", "schemaRegistry", "backup")))  # an older chart
 
 
 @pytest.mark.full
