@@ -103,10 +103,10 @@ def test_package_chart_runs_one_backup(tmp_path):
     (own_pods,) = objects["NetworkPolicy", "moldau"]["spec"]["ingress"][0]["from"]
     assert labels["app.kubernetes.io/name"] in own_pods["podSelector"]["matchExpressions"][0]["values"]
 
-    (tmp_path / "moldau").write_text('#!/bin/sh\necho "$@" $KAFKA_RSM_CONFIG_KEY_PREFIX; cat\n')
+    (tmp_path / "moldau").write_text('#!/bin/sh\necho "$@"; cat\n')
     (tmp_path / "moldau").chmod(0o755)
     script = command_of(pod_of(deployment))[-1].replace("/etc/kafka/docker/run", str(ROOT / "packaging/image/run"))
-    variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "POD_IP": "::1", "KAFKA_RSM_CONFIG_KEY_PREFIX": "tiered/"}
+    variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "POD_IP": "::1"}
     done = run(["bash", "-c", script], env=variables, check=True)
     assert done.stdout.strip() == ("backup run /etc/moldau/backup/store.properties --metrics [::1]:9405 --keep 14d --topics a.*$,it's "
                                    "-b moldau-0.moldau-nodes.space.svc.cluster.local:9092 --command-config /proc/self/fd/0\n"

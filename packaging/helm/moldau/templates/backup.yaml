@@ -57,8 +57,6 @@ spec:
             - -c
             - |
               source /etc/kafka/docker/run
-              # These variables name the store of tiered storage, and would override the file.
-              unset "${!KAFKA_RSM_CONFIG_@}" "${!KAFKA_CFG_RSM_CONFIG_@}"
               {{- include "moldau.nodeLogin" . | nindent 14 }}
               exec moldau backup run /etc/moldau/backup/store.properties --metrics "[$POD_IP]:9405"
                 {{- with .Values.backup.keep }} --keep {{ include "moldau.shellWord" . }}{{ end }}
