@@ -30,9 +30,13 @@ protocol::Encoder KafkaConnection::begin(const protocol::ApiInfo& api, int16_t v
 }
 
 void KafkaConnection::finish(protocol::Encoder& out, Answer answer) {
-  if (!socket_) return answer(std::nullopt);
   out.patch_i32(0, static_cast<int32_t>(out.position()) - 4);
-  unsent_ += as_text(out.view());
+  send(out.view(), std::move(answer));
+}
+
+void KafkaConnection::send(Bytes frame, Answer answer) {
+  if (!socket_) return answer(std::nullopt);
+  unsent_ += as_text(frame);
   waiting_.push_back(std::move(answer));
   write();
 }

@@ -44,12 +44,12 @@ class KafkaConnection : public std::enable_shared_from_this<KafkaConnection> {
       done(whole ? std::optional(std::move(reply)) : std::nullopt);
     });
   }
+  using Answer = std::move_only_function<void(std::optional<Buffer>)>;
+  void send(Bytes frame, Answer answer);  // with its length; the response comes without it
   void close() { lose(); }
   bool open() const { return socket_ != nullptr; }
 
  private:
-  using Answer = std::move_only_function<void(std::optional<Buffer>)>;
-
   protocol::Encoder begin(const protocol::ApiInfo& api, int16_t version);
   void finish(protocol::Encoder& out, Answer answer);
   static protocol::Decoder body_of(const protocol::ApiInfo& api, int16_t version, const Buffer& frame);

@@ -251,6 +251,11 @@ ClusterPlan draw_cluster_plan(Prng& prng, std::optional<Feature> forced) {
   if (plan.registry)
     plan.node_configs.insert({{"log.initial.task.delay.ms", "100"}, {"log.cleaner.backoff.ms", "500"}});
   draw_defaults(prng, plan);
+  plan.undelete = draw_feature(prng, Feature::kUndelete, plan, forced);
+  if (plan.undelete) plan.node_configs["moldau.deleted.topic.retention.ms"] = "86400000";
+  // Its checks need the transactional clients.
+  plan.transactions |= forced == Feature::kBackup;
+  plan.backup = plan.transactions && draw_feature(prng, Feature::kBackup, plan, forced);
   return plan;
 }
 

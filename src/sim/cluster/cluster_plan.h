@@ -74,6 +74,7 @@ struct ClusterPlan {
   bool tiered = false;              // the clients' topics (sim/tiered)
   bool mirror = false;              // of a second cluster (sim/mirror)
   bool registry = false;            // the schema registry (sim/registry)
+  bool undelete = false, backup = false;  // sim/undo
   bool administration = false;
   bool clock_faults = false;
   bool damage = false;       // to the files of any replicas (sim/damage)

@@ -49,6 +49,8 @@ constexpr auto kFeatures = std::to_array<FeatureRow>({
     {kCompaction, "compaction", 30, is_set<&ClusterPlan::compaction>},
     {kMirror, "mirror", 12, is_set<&ClusterPlan::mirror>, "mirror: it has stopped"},
     {kRegistry, "registry", 12, is_set<&ClusterPlan::registry>},
+    {kUndelete, "undelete", 30, is_set<&ClusterPlan::undelete>},
+    {kBackup, "backup", 30, is_set<&ClusterPlan::backup>, "backup: an atomic point"},
 });
 
 struct Exclusion {
@@ -57,11 +59,13 @@ struct Exclusion {
 };
 
 // The pairs that are not permitted.
-const std::array<Exclusion, 2> kExclusions{{
+const std::array<Exclusion, 3> kExclusions{{
     // Nothing is promised about a transaction, a group's offsets, a key's last value or a schema once committed records are lost.
-    {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction, kMirror, kRegistry}},
+    {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction, kMirror, kRegistry, kBackup}},
     // The promise is about one bad node. These faults harm the disks of the others too.
     {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery, kHalfDead}},
+    // Nothing repairs a kept log, and a full disk drops it.
+    {kUndelete, {kAnyLoss, kLostDisks, kVictim, kDamage, kFullDisks}},
 }};
 
 std::string pair_counter(const FeatureRow& first, const FeatureRow& second) {

@@ -38,6 +38,8 @@ enum class Feature : uint8_t {
   kCompaction,
   kMirror,
   kRegistry,
+  kUndelete,
+  kBackup,
 };
 
 std::optional<Feature> feature_named(std::string_view name);  // as in WORLD=

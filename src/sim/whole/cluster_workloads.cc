@@ -9,6 +9,8 @@
 #include "sim/streams/streams_workload.h"
 #include "sim/tiered/tiered_workload.h"
 #include "sim/transactions/transaction_workload.h"
+#include "sim/undo/backup_workload.h"
+#include "sim/undo/undelete_workload.h"
 
 namespace moldau::sim {
 namespace {
@@ -50,6 +52,7 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
   std::vector<std::unique_ptr<Workload>> workloads;
   if (plan.damage)
     workloads.push_back(make_damage_workload(cluster));  // first: the others finish on intact logs
+  if (plan.backup) workloads.push_back(make_backup_workload(cluster, clients));  // it finishes under load
   if (plan.transactions)
     workloads.push_back(std::make_unique<TransactionWorkload>(
         clients, TransactionWorkload::Options{replicas, configs, plan.clocks_agree()}));
@@ -67,6 +70,7 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
         clients, StreamsWorkload::Options{replicas, configs, plan.transactions}));
   if (plan.mirror) workloads.push_back(make_mirror_workload(cluster, clients, configs));
   if (plan.registry) workloads.push_back(make_registry_workload(cluster, clients));
+  if (plan.undelete) workloads.push_back(make_undelete_workload(cluster, clients, configs));
   if (plan.tiered) workloads.push_back(make_tiered_workload(cluster, clients));
   if (plan.outages || plan.directories) workloads.push_back(std::make_unique<LogChurn>(clients, plan));
   return workloads;

@@ -85,6 +85,14 @@ TEST(ForcedFeature, QuorumRecovery) {
   expect_clean("recovery", 1, 10, {"recovery: a new quorum", "recovery: from a backup"});
 }
 
+TEST(ForcedFeature, Undelete) {
+  expect_clean("undelete", 1, 8, {"path: a topic is undeleted"});
+}
+
+TEST(ForcedFeature, BackupAndRestore) {
+  expect_clean("backup", 1, 6, {"backup: an atomic point", "backup: a restore continues"});
+}
+
 TEST(ForcedFeature, ASeedReplaysToTheSameTrace) {
   for (const Feature feature : {Feature::kTiering, Feature::kOutages, Feature::kVictim})
     EXPECT_EQ(run_cluster({.forced = feature}).trace_hash, run_cluster({.forced = feature}).trace_hash);
