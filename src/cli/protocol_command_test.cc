@@ -92,7 +92,7 @@ TEST(ProtocolCommand, RefusesWrongCommands) {
 
 TEST(ProtocolCommand, ListsMessages) {
   const auto all = run({"list"});
-  EXPECT_EQ(std::count(all.out.begin(), all.out.end(), '\n'), 287);
+  EXPECT_EQ(std::count(all.out.begin(), all.out.end(), '\n'), 299);
   EXPECT_TRUE(run({"list", "header"}).out == "header RequestHeader 1-2\nheader ResponseHeader 0-1\n");
 }
 

@@ -5,6 +5,7 @@
 #include "cli/times.h"
 #include "client/topics.h"
 #include "config/value.h"
+#include "operations/undelete/deleted_topics.h"
 
 namespace moldau::cli {
 
@@ -21,9 +22,20 @@ Status RecordImport::fit(RecordToSend& record) {
                           duration_text(age), topic_));
 }
 
+// The records may be from the topic that an undelete has replaced.
+bool RecordImport::has_other_namesake() {
+  const DeletedTopics deleted = find_deleted_topics(session_.cluster, topic_).value_or(DeletedTopics());
+  if (deleted.topics.empty() || deleted.topics.front().partitions == partitions_) return false;
+  session_.warn(
+      fmt::format("keys choose the partitions, because a deleted topic {} had {}, and this one has {}",
+                  topic_, count_phrase(deleted.topics.front().partitions, "partition"), partitions_));
+  return true;
+}
+
 bool RecordImport::has_as_many_partitions(const std::string& source) {
   const auto [known, is_new] = sources_.try_emplace(source, true);
-  if (!is_new || source == topic_) return known->second;
+  if (!is_new) return known->second;
+  if (source == topic_) return known->second = !has_other_namesake();
   const auto found = named_topics(session_.cluster, std::span(&source, 1));
   known->second = found && !found->empty() && std::ssize(found->front().partitions) == partitions_;
   if (!known->second)

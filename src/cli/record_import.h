@@ -17,6 +17,7 @@ class RecordImport {
   Status fit(RecordToSend& record);
 
  private:
+  bool has_other_namesake();
   bool has_as_many_partitions(const std::string& source);
   int64_t retention_ms();  // negative: none
 

@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "cli/commands.h"
-#include "cli/undelete/deletion_actions.h"
+#include "cli/topic_deletion.h"
 #include "client/topics.h"
 #include "operations/admin/config_keys.h"
 #include "operations/admin/configs.h"

@@ -1,4 +1,4 @@
-#include "cli/undelete/deletion_actions.h"
+#include "cli/topic_deletion.h"
 
 #include <fmt/format.h>
 

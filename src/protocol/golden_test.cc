@@ -23,7 +23,10 @@ const std::vector<GoldenMessage>& goldens() {
 TEST(Golden, AreOfEveryMessageAndVersion) {
   EXPECT_EQ(goldens().size(), 3768u);
   for (const MessageInfo* info : all_messages()) {
-    if (info->key >= static_cast<int16_t>(own_apis().front().key)) continue;  // Kafka has made the vectors
+    // Kafka has made the vectors.
+    if (info->key >= static_cast<int16_t>(own_apis().front().key) ||
+        std::string_view(info->name).starts_with("Backup"))
+      continue;
     std::vector<bool> seen(static_cast<size_t>(info->versions.last) + 1);
     for (const GoldenMessage& g : goldens())
       if (g.info == info) seen[static_cast<size_t>(g.version)] = true;

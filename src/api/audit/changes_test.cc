@@ -40,6 +40,8 @@ TEST(AuditedChanges, EveryRouteIsAuditedOrIsTheWorkOfApplicationsAndNodes) {
                                            "PushTelemetry",
                                            "ShareAcknowledge",
                                            "CallRegistry",  // the registry audits its changes itself
+                                           "HoldCommits",
+                                           "CopyBatches",  // the mirror of a restore is audited
                                            "StreamsGroupTopologyDescriptionUpdate"};
   for (const auto kind : {protocol::ListenerKind::kBroker, protocol::ListenerKind::kController})
     for (const Route& route : routes(kind)) {

@@ -35,7 +35,7 @@ TEST_F(ApiVersionsTest, TellsWhatIsServedHereInEveryVersion) {
     const auto response = bench.ask(from(), version);
     EXPECT_EQ(response.error_code, 0);
     ASSERT_EQ(response.api_keys.size(),
-              routes(protocol::ListenerKind::kBroker).size() - 5);  // no telemetry, mirrors or registry
+              routes(protocol::ListenerKind::kBroker).size() - 9);  // no telemetry, and none of our own
     const auto& produce = response.api_keys[0];
     EXPECT_EQ(produce.api_key, 0);
     EXPECT_EQ(produce.min_version, 0);  // for librdkafka (KAFKA-18659)

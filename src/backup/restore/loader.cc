@@ -170,7 +170,7 @@ Status Loader::send(std::vector<Piece> pieces) {
       cluster_.report_wait("this to pass: " + problem_);
     if (has_progressed) continue;
     TRY(on_progress_(done_, total_));
-    wire.pause(std::chrono::milliseconds(has_lost_leader_ ? 50 : 1));
+    wire.pause(from_ms(has_lost_leader_ ? 50 : 1));
   }
 }
 

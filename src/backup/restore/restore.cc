@@ -14,6 +14,7 @@
 #include "operations/admin/feature_levels.h"
 #include "operations/admin/topic_changes.h"
 #include "operations/mirror/mirror_status.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/offset_commit.h"
 
@@ -43,6 +44,18 @@ Result<std::map<WallMs, std::set<std::string>>> unfinished_restores(client::Clus
     if (const auto time = config::parse_integer(status.settings.get(mirror::kSourcePoint)))
       for (const auto& [topic, described] : status.topics) found[*time].insert(topic);
   return found;
+}
+
+Status restore_credential(client::Cluster& cluster, const decltype(Point::credentials)::value_type& saved) {
+  protocol::AlterUserScramCredentialsRequest request;
+  request.upsertions.push_back(
+      {saved.user, saved.mechanism, saved.iterations, saved.salt, {}, saved.stored_key, saved.server_key});
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  for (const auto& result : reply->results)
+    if (result.error_code != 0)
+      return std::unexpected(
+          client::answer_error(fmt::format("user {}", saved.user), result.error_code, result.error_message));
+  return {};
 }
 
 Restore::Restore(Parts parts)
@@ -256,8 +269,14 @@ Status Restore::load() {
   return Loader(p_.cluster, p_.bucket, mirror_, targets(), p_.on_progress).run();
 }
 
-Result<int64_t> Restore::commit_positions() {
-  int64_t groups = 0;
+int64_t Restore::groups() const {
+  return std::ranges::count_if(p_.point.groups, [&](const auto& group) {
+    return std::ranges::any_of(
+        group.positions, [&](const auto& position) { return with_positions(position.topic) != nullptr; });
+  });
+}
+
+Status Restore::commit_positions() {
   for (const auto& group : p_.point.groups) {
     protocol::OffsetCommitRequest request{.group_id = group.name};
     for (const auto& position : group.positions) {
@@ -277,9 +296,8 @@ Result<int64_t> Restore::commit_positions() {
       return std::unexpected(client::answer_error(
           fmt::format("the positions of group {}", group.name), static_cast<int16_t>(error),
           error == ErrorCode::kUnknownMemberId ? "stop its consumers" : ""));
-    ++groups;
   }
-  return groups;
+  return {};
 }
 
 Status Restore::finish() {

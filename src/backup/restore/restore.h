@@ -18,6 +18,8 @@ struct RestoredTopic {
 // The mirrors of unfinished restores, as the times of their points and the names of their topics.
 Result<std::map<WallMs, std::set<std::string>>> unfinished_restores(client::Cluster& cluster);
 
+Status restore_credential(client::Cluster& cluster, const decltype(Point::credentials)::value_type& saved);
+
 class Restore {
  public:
   struct Parts {
@@ -35,9 +37,10 @@ class Restore {
   // Changes nothing, and returns the bytes to restore. Call it first.
   Result<int64_t> check();
   bool continues() const { return !ids_.empty(); }
+  int64_t groups() const;  // that get positions
   Status create_topics();
   Status load();
-  Result<int64_t> commit_positions();  // returns the number of groups
+  Status commit_positions();
   Status finish();
 
  private:

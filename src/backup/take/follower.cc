@@ -108,8 +108,11 @@ Status Follower::refresh() {
   TRY_ASSIGN(const auto reply, cluster_.metadata(request_for_all_topics()));
   const std::string id(reply->cluster_id.value_or(""));
   if (!cluster_id_.empty() && id != cluster_id_)
-    return fail(ErrorCode::kInconsistentClusterId,
-                fmt::format("the cluster's id has changed from {} to {}", cluster_id_, id));
+    return fail(
+        ErrorCode::kInconsistentClusterId,
+        fmt::format(
+            "the cluster's id has changed from {} to {}. Its backup needs another directory or prefix",
+            cluster_id_, id));
   cluster_id_ = id;
   brokers_.clear();
   for (const auto& broker : reply->brokers) brokers_.emplace_back(broker.node_id);

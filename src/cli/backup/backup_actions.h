@@ -23,6 +23,9 @@ void add_point_option(CLI::App& app, std::string& at, const std::string& descrip
 // The points up to that time, or all if `at` is empty. An error if there is none.
 Result<std::vector<backup::ListedPoint>> points_until(backup::Bucket& bucket, const std::string& at);
 
+// A sentence about the first expression of --topics that matches none of the names; empty: there is none.
+std::string unmatched_choice(const TopicChoice& choice, std::span<const std::string_view> names);
+
 // Writes a line of progress on standard error every few seconds.
 class ProgressLines {
  public:

@@ -5,6 +5,7 @@
 #include "base/metrics/size_text.h"
 #include "cli/backup/backup_actions.h"
 #include "cli/times.h"
+#include "config/value.h"
 
 namespace moldau::cli {
 
@@ -29,6 +30,15 @@ Result<mirror::NameFilter> filter_of(const TopicChoice& choice) {
   return mirror::NameFilter(
       choice.include,
       "__consumer_offsets,__transaction_state,__share_group_state,__remote_log_metadata," + choice.exclude);
+}
+
+std::string unmatched_choice(const TopicChoice& choice, std::span<const std::string_view> names) {
+  if (choice.include == TopicChoice().include) return {};
+  for (const std::string_view pattern : config::split_list(choice.include))
+    if (const mirror::NameFilter filter(pattern, "");
+        std::ranges::none_of(names, [&](std::string_view name) { return filter.matches(name); }))
+      return fmt::format("{} of --topics matches no topic", pattern);
+  return {};
 }
 
 void add_point_option(CLI::App& app, std::string& at, const std::string& description) {

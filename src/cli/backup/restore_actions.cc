@@ -31,6 +31,11 @@ Result<std::vector<backup::RestoredTopic>> chosen_topics(const backup::Point& po
   for (const backup::SavedTopic& saved : point.topics)
     if (options.topic.empty() ? filter.matches(saved.name) : saved.name == options.topic)
       topics.push_back({&saved, options.new_name.empty() ? std::string(saved.name) : options.new_name});
+  std::vector<std::string_view> names;
+  std::ranges::transform(point.topics, std::back_inserter(names), &backup::SavedTopic::name);
+  if (const std::string typo = unmatched_choice(options.topics, names); !typo.empty())
+    return fail(ErrorCode::kUnknownTopicOrPartition,
+                fmt::format("{} of the point {}. Nothing was changed", typo, time_text(point.time_ms)));
   if (!topics.empty()) return topics;
   return fail(ErrorCode::kUnknownTopicOrPartition,
               fmt::format("the point {} has no {}. `moldau backup list --topics` shows a point's topics, and "
@@ -43,6 +48,12 @@ Result<std::vector<backup::RestoredTopic>> chosen_topics(const backup::Point& po
 Result<backup::Decoded<backup::Point>> point_to_restore(Session& session, backup::Bucket& bucket,
                                                         const BackupRestoreOptions& options) {
   TRY_ASSIGN(const auto points, points_until(bucket, options.at));
+  // Someone has given the local time, and would get the mistake back.
+  if (const auto until = parse_time(options.at);
+      until && *until > std::max(session.wall_ms(), points.back().time_ms))
+    return invalid_request(
+        fmt::format("--at {} is in the future: it is {} now, and a time without a zone is in UTC", options.at,
+                    time_text(session.wall_ms())));
   TRY_ASSIGN(const auto unfinished, backup::unfinished_restores(session.cluster));
   TRY_ASSIGN(const mirror::NameFilter filter, filter_of(options.topics));
   const std::string& only = options.new_name.empty() ? options.topic : options.new_name;
@@ -88,18 +99,18 @@ class BackupRestorer {
     TRY_ASSIGN(const int64_t bytes, restore_.check());
     TRY(decide_on_settings());
     TRY(confirm(bytes));
-    std::optional<int64_t> groups;
     if (!options_.dry_run) {
       is_stopped_ = session_.catch_stop_signals();
-      auto restored = restore();
+      Status restored = restore();
       if (!restored) restored.error().message += advice_after(restored.error());
-      TRY_ASSIGN(groups, std::move(restored));
+      TRY(restored);
     }
     print(session_.out, session_.format,
           Description{{{"point", time_text(point_.time_ms)},
                        {"atomic", point_.is_atomic},
                        {"topics", std::ssize(topics_)},
-                       {"groups", groups},
+                       {"groups", restore_.groups()},
+                       {"users_and_acls", writes_settings_},
                        {"size", size_cell(bytes)}},
                       {}});
     if (options_.dry_run)
@@ -151,13 +162,12 @@ class BackupRestorer {
   }
 
   // The ACLs come before the records that they protect.
-  Result<int64_t> restore() {
+  Status restore() {
     TRY(restore_.create_topics());
     if (writes_settings_) TRY(settings_.write());
     TRY(restore_.load());
-    TRY_ASSIGN(const int64_t groups, restore_.commit_positions());
-    TRY(restore_.finish());
-    return groups;
+    TRY(restore_.commit_positions());
+    return restore_.finish();
   }
 
   Status on_progress(int64_t done, int64_t total) {

@@ -83,6 +83,7 @@ class BackupRunner {
     // A missing permission should show before this process takes the place of a running one.
     backup::Point unused;
     TRY(settings_.add_to(unused));
+    TRY(check_choice());
     TRY(backup_.begin(options_.topics.include == TopicChoice().include, options_.once));
     publish();
     const Status ended = options_.once ? run_once() : run_until_stopped();
@@ -95,6 +96,18 @@ class BackupRunner {
   static constexpr Duration kRound = std::chrono::seconds(5);
 
   Instant now() const { return session_.cluster.wire().now(); }
+
+  // A backup that keeps running may wait for a topic.
+  Status check_choice() {
+    TRY_ASSIGN(const auto topics, all_topics(session_.cluster));
+    std::vector<std::string_view> names;
+    names.reserve(topics.size());
+    for (const TopicInfo& topic : topics) names.emplace_back(topic.name);
+    const std::string typo = unmatched_choice(options_.topics, names);
+    if (!typo.empty() && options_.once) return fail(ErrorCode::kUnknownTopicOrPartition, typo);
+    if (!typo.empty()) session_.warn(typo + " yet");
+    return {};
+  }
 
   Status serve_metrics() {
     if (options_.metrics.empty()) return {};

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "backup/restore/restore.h"
 #include "cli/apply/spec_file.h"
 #include "cli/apply/spec_reader.h"
 #include "cli/apply/spec_writer.h"
 #include "metadata/backup/cleanup_pause.h"
 #include "operations/admin/text_reports.h"
-#include "protocol/messages/alter_user_scram_credentials.h"
 
 namespace moldau::cli {
 namespace {
@@ -29,7 +29,8 @@ Status SettingsSaver::read() {
     const auto file = request_node_text(session_.cluster, ReportKind::kMetadataBackup);
     if (!file)
       return fail(file.error().code,
-                  "--credentials needs Moldau, and ClusterAction on the cluster: " + file.error().message);
+                  fmt::format("--credentials needs Moldau, and ClusterAction on the cluster ({})",
+                              error_name(file.error().code)));
     TRY_ASSIGN(const NodeBackup saved, decode_backup(as_bytes(*file)));
     security_ = saved.image.security();
   }
@@ -42,7 +43,8 @@ Status SettingsSaver::add_to(backup::Point& point) {
   if (!text_) return is_read;
   const std::string problem = is_read ? "" : is_read.error().message;
   if (std::exchange(problem_, problem) != problem && !is_read)
-    session_.warn("points have older settings for now: " + problem);
+    session_.warn("the next points repeat the last ACLs, quotas and users, which cannot be read now: " +
+                  problem);
   point.settings = as_bytes(*text_);
   security_.scram_credentials.for_each([&](const ScramKey& key, const StoredScramCredential& credential) {
     point.credentials.push_back({key.first, key.second, credential.iterations, as_bytes(credential.salt),
@@ -100,14 +102,7 @@ Status SettingsRestorer::write_credentials() {
   std::set<std::string_view> restored;
   for (const auto& saved : point_.credentials) {
     if (!std::ranges::binary_search(absent_users_, saved.user)) continue;
-    protocol::AlterUserScramCredentialsRequest request;
-    request.upsertions.push_back(
-        {saved.user, saved.mechanism, saved.iterations, saved.salt, {}, saved.stored_key, saved.server_key});
-    TRY_ASSIGN(const auto reply, session_.cluster.ask(request));
-    for (const auto& result : reply->results)
-      if (result.error_code != 0)
-        return std::unexpected(
-            answer_error(fmt::format("user {}", saved.user), result.error_code, result.error_message));
+    TRY(backup::restore_credential(session_.cluster, saved));
     restored.insert(saved.user);
   }
   std::erase_if(absent_users_, [&](const std::string& user) { return restored.contains(user); });

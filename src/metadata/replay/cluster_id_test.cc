@@ -75,7 +75,7 @@ TEST_F(ClusterIdTest, S30_a_node_registers_with_kafkas_levels_and_says_apart_tha
     return std::pair(int16_t{-1}, int16_t{-1});
   };
   EXPECT_EQ(range(registered_features(), "metadata.version"), std::pair(int16_t{7}, int16_t{33}));
-  EXPECT_EQ(range(registered_features(), "moldau.version"), std::pair(int16_t{0}, int16_t{9}));
+  EXPECT_EQ(range(registered_features(), "moldau.version"), std::pair(int16_t{0}, int16_t{10}));
   EXPECT_EQ(range(supported_features(), "metadata.version"), std::pair(int16_t{7}, int16_t{1000}));
   EXPECT_EQ(range(supported_features(), "moldau.version"), std::pair(int16_t{-1}, int16_t{-1}));
   EXPECT_EQ(registered_as("metadata.version", 33).name, "metadata.version");

@@ -46,8 +46,9 @@ Result<DeletedTopic> choose_deleted(const DeletedTopics& found, const std::strin
   if (topics.size() == 1) return std::move(topics.front());
   if (topics.empty())
     return fail(ErrorCode::kUnknownTopicOrPartition,
-                fmt::format("the cluster keeps no deleted topic {}{}. A backup may have it", name,
-                            id.is_zero() ? "" : " with that id"));
+                fmt::format("the cluster keeps no deleted topic {}{}. `moldau topic list --deleted` shows "
+                            "those that it keeps, and a backup may have others",
+                            name, id.is_zero() ? "" : " with that id"));
   return fail(ErrorCode::kDuplicateResource,
               fmt::format("{} deleted topics have the name {}. Choose one with --id; `moldau topic list "
                           "--deleted` shows them",
@@ -126,8 +127,9 @@ Result<UndeletePlan> plan_undelete(Cluster& cluster, const std::string& name, co
   TRY_ASSIGN(const auto namesakes, named_topics(cluster, {&name, 1}));
   if (const TopicInfo& namesake = namesakes.front(); !namesake.id.is_zero() && namesake.id != plan.topic.id) {
     plan.replaced = namesake.id;
-    plan.replacement =
-        fmt::format("a new topic has the name {}, with {}", name, records_phrase(cluster, namesake));
+    plan.replacement = fmt::format(
+        "a live topic has the name {}, with {} and a partition count of {}; the deleted one's is {}", name,
+        records_phrase(cluster, namesake), namesake.partitions.size(), plan.topic.partitions);
   }
   return plan;
 }

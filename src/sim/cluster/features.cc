@@ -59,11 +59,13 @@ struct Exclusion {
 };
 
 // The pairs that are not permitted.
-const std::array<Exclusion, 3> kExclusions{{
+const std::array<Exclusion, 4> kExclusions{{
     // Nothing is promised about a transaction, a group's offsets, a key's last value or a schema once committed records are lost.
     {kAnyLoss, {kTransactions, kGroups, kShares, kStreams, kCompaction, kMirror, kRegistry, kBackup}},
     // The promise is about one bad node. These faults harm the disks of the others too.
     {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery, kHalfDead}},
+    // The quota is about what the producers write, so a backup would never catch up.
+    {kBackup, {kQuotas}},
     // Nothing repairs a kept log, and a full disk drops it.
     {kUndelete, {kAnyLoss, kLostDisks, kVictim, kDamage, kFullDisks}},
 }};

@@ -61,7 +61,7 @@ def test_a_whole_cluster_comes_back(context):
     store.call(target, "retention")
     assert moldau(target, "export").stdout == settings.read_text()
     fill(target, "orders", "d")
-    assert receive(target, "orders")[-1] == "3 d"
+    assert receive(target, "orders")[-1] == "4 d"  # a marker ends the saved producers
     assert "already has orders" in store.call(target, "restore", code=1)
     assert "backup of the cluster" in store.call(target, "run", "--once", code=1)
 
@@ -247,6 +247,9 @@ def test_bad_input_is_refused(context):
     assert "no duration" in store.call(source, "run", "--keep 14", code=2)
     store.take(source)
     assert "no time" in store.call(source, "restore", "--at yesterday", code=2)
+    assert "in the future" in store.call(source, "restore", "--at 2100-01-01T10:00", code=2)
+    for action, more in ("run", "--once"), ("restore", ""):
+        assert "typo of --topics matches no" in store.call(source, action, f"--topics orders,typo {more}", code=1)
     assert "has no topic typo" in store.call(source, "restore", "--topic typo", code=1)
 
 
@@ -284,7 +287,7 @@ def test_a_backup_of_kafka_is_restored_into_moldau(context):
     assert store.take(source)["atomic"]
     target = node(context, folder="target")
     store.call(target, "restore")
-    assert batches(target, "out")[:-1] == batches(source, "out") and values(target, 0) == values(source, 0)
+    assert batches(target, "out") == batches(source, "out") and values(target, 0) == values(source, 0)
     assert positions(target, "billing") == {("out", 0): 1} and shown(target, "out", "max.message.bytes")[0] == "2000000"
     target.stop()
     assert records_in(target.data / "out-0") >= 6

@@ -68,6 +68,18 @@ def test_undelete_replaces_a_new_topic_only_on_request(context):
     assert receive(broker, "orders")[0] == "0 precious"
 
 
+def test_records_of_a_replaced_topic_are_placed_by_their_keys(context):
+    broker, lines = node(context), "".join(f"{n}:value\n" for n in range(20)).encode()
+    moldau(broker, "topic", "create", "orders", "--partitions", 3)
+    moldau(broker, "topic", "delete", "orders")
+    moldau(broker, "topic", "create", "orders")
+    moldau(broker, "produce", "orders", "-k", ":", input=lines)
+    saved = moldau(broker, "consume", "orders", "--exit", "--format", "json").stdout
+    moldau(broker, "topic", "undelete", "orders", "--replace")
+    moldau(broker, "produce", "orders", "--input", "json", input=saved.encode())
+    assert set(receive(broker, "orders", form="%p\\n")) == set("012")
+
+
 def test_delete_asks_at_a_terminal_and_names_groups_with_unread_records(context):
     broker = with_orders(context)
     set_position(broker, "billing", "orders", 1)
@@ -256,9 +268,9 @@ def test_a_java_group_continues_after_kafkas_tool_deleted_its_topic(context):
     where = ("--bootstrap-server", cluster.brokers[1].bootstrap, "--topic", "orders")
 
     def read(count):
-        return tool("kafka-console-consumer", *where, "--group", "java", "--from-beginning", "--max-messages", count).split()[:count]
+        return tool("console-consumer", *where, "--group", "java", "--from-beginning", "--max-messages", count).split()[:count]
     assert read(4) == list("0123")
-    tool("kafka-topics", *where, "--delete")
+    tool("topics", *where, "--delete")
     moldau(cluster, "topic", "undelete", "orders")
     assert read(6) == list("456789")
 

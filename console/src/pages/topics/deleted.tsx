@@ -46,8 +46,19 @@ export function DeletedTopics({ address }: { address: Address }): VNode {
         {({ topics, retention_ms }) => {
           const rows = topics.filter((t) => t.name.toLowerCase().includes(search));
           if (rows.length)
-            return <PagedTable columns={[...COLUMNS, action]} rows={rows} rowKey={(t) => t.topic_id} page={pageOf(address)} />;
-          return <Empty title="No deleted topics">{retention_ms === 0 && "This cluster does not keep deleted topics."}</Empty>;
+            return (
+              <PagedTable
+                columns={[...COLUMNS, action]}
+                rows={rows}
+                rowKey={(t) => t.topic_id}
+                page={pageOf(address)}
+              />
+            );
+          return (
+            <Empty title="No deleted topics">
+              {retention_ms === 0 && "This cluster does not keep deleted topics."}
+            </Empty>
+          );
         }}
       </Loaded>
       {dialog.render((topic, close) => (

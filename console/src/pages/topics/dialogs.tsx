@@ -90,8 +90,7 @@ export function DeleteTopic({ topic, onClose }: TopicDialogProps): VNode {
   return (
     <Dialog title="Delete the topic" verb="Delete" confirm={topic} submit={remove} onClose={onClose}>
       <p>
-        All its records are deleted.{" "}
-        {keptMs === 0 && "This cannot be undone."}
+        All its records are deleted. {keptMs === 0 && "This cannot be undone."}
         {!!keptMs && `You can undelete it for ${duration(keptMs)}, unless other topics need its disk space.`}
       </p>
     </Dialog>
