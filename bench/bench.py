@@ -49,6 +49,7 @@ import figures_operations
 import figures_perf_test
 import figures_quorum
 import figures_quota
+import figures_recovery
 import figures_registry
 import figures_scale
 import figures_share
@@ -69,7 +70,7 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
            *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_synced_operations.FIGURES, *figures_throughput.FIGURES,
-           *figures_mirror.FIGURES, *figures_test_run.FIGURES, *figures_registry.FIGURES]
+           *figures_mirror.FIGURES, *figures_recovery.FIGURES, *figures_test_run.FIGURES, *figures_registry.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "cluster-slow-sync-100", "app", "cluster-app", "small-heap",
                 "cluster-secured", "throughput"]

@@ -25,6 +25,7 @@ constexpr UsageExample kExamples[] = {
     {"topic alter", "Grow a topic to 12 partitions; keys then map to other partitions",
      "moldau topic alter payments --partitions 12"},
     {"topic delete", "Delete a topic and all its records", "moldau topic delete payments"},
+    {"topic undelete", "Bring a deleted topic back", "moldau topic undelete payments"},
     {"topic trim", "Show how much space deleting the records older than 7 days would free",
      "moldau topic trim orders --before -7d --dry-run"},
     {"topic trim", "Delete the records before offset 100 of partition 0",

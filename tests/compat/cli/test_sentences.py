@@ -16,7 +16,7 @@ def test_topic_changes_end_with_a_sentence(context) -> None:
         ("topic create a b c", "Created topics a, b and c with 1 partition and replication factor 1."),
         ("topic create a --if-not-exists", "Nothing was changed: the cluster already has topic a."),
         ("topic alter a -p 3", "Grew topic a to 3 partitions."),
-        ("topic delete b", "Deleted topic b."),
+        ("topic delete b", "Deleted topic b. For 24h 0m, `moldau topic undelete` can bring it back."),
         ("topic delete b --if-exists", "Nothing was changed: the cluster does not have topic b."),
     ]:
         assert at_terminal(node, line) == sentence + "\n"

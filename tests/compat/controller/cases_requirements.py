@@ -8,6 +8,7 @@ from harness.batches import HEADER
 from harness.cases import case
 from harness.client import Closed, call
 from harness.cluster import quorum_leader
+from harness.commands import moldau
 from harness.load import Load, SteadyLoad, verify
 from harness.topics import PATIENCE_S, create, delete, folders, reassigned, whole
 from harness.waiting import wait_until
@@ -231,7 +232,7 @@ def s77_the_directory_of_a_deleted_replica_is_gone(context):
     create(cluster, name, [2, 3, 4], configs=GONE_AT_ONCE)
     produce(cluster, name)
     assert all(folders(cluster.brokers[n], name) == [f"{name}-0"] for n in (2, 3, 4))
-    delete(cluster, name)
+    moldau(cluster, "topic", "delete", name, "--purge")
     for number in (2, 3, 4):
         wait_until(lambda: folders(cluster.brokers[number], name) == [], PATIENCE_S, lambda: folders(cluster.brokers[number], name))
 

@@ -1,6 +1,5 @@
 """Undelete: docs/operate/topics.md."""
 import json
-import os
 import pty
 import subprocess
 import time
@@ -22,7 +21,7 @@ from harness.console import Console
 from harness.disks import Disk, why_not
 from harness.kafka_tools import tool
 from harness.load import SteadyLoad, verify
-from harness.share_consumer import ACCEPT, ShareConsumer, create_share_group, deliveries
+from harness.share_consumer import ACCEPT, RELEASE, ShareConsumer, create_share_group, deliveries
 from harness.waiting import wait_until
 
 TOPIC_AUTHORIZATION_FAILED = 29
@@ -149,11 +148,11 @@ def test_live_data_gets_the_disk_first(context):
     broker = context.new_broker(kind="moldau")
     disk = context.close_at_end(Disk(broker.data))
     broker.start()
+    records = batch([bytes(500_000)], int(time.time() * 1000))
 
     def write(topic, megabytes):
         topics.create_unreplicated(broker, topic)
         for _ in range(2 * megabytes):
-            records = batch([os.urandom(500_000)], int(time.time() * 1000))
             topics.append(broker, topic, records)
     for topic in "older", "newer":
         write(topic, 100 if topic == "older" else 1)
@@ -202,7 +201,7 @@ def test_transactions_keep_their_outcome_across_a_deletion(context):
 
 
 def test_undelete_keeps_tiered_records(context):
-    broker = tiering.tiered_cluster(context).start().brokers[1]
+    broker = tiering.tiered_cluster(context, properties={"moldau.deleted.topic.retention.ms": "86400000"}).start().brokers[1]
     topics.create_on(broker, "orders", [1], configs=tiering.TIERED)
     tiering.write(broker, "orders", 0, 35)
     tiering.wait_until_remote(broker, "orders", 30)
@@ -221,7 +220,7 @@ def test_a_queue_continues_after_an_undelete(context):
     topic_id = topics.topic_metadata(broker, "orders")["topic_id"]
     worker = ShareConsumer(broker, "workers", topic_id)
     worker.receive()
-    worker.confirm((0, 1, ACCEPT))
+    worker.confirm((0, 1, ACCEPT), (2, 2, RELEASE))
     moldau(broker, "topic", "delete", "orders")
     moldau(broker, "topic", "undelete", "orders")
     assert list(deliveries(ShareConsumer(broker, "workers", topic_id, member="next").receive())) == [2]

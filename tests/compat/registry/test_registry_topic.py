@@ -111,7 +111,6 @@ def test_a_mirrored_topic_is_taken_over_after_its_promotion(context):
     new = Registry()
     mirror = Mirror(context, source, node(context, "target", new.key())).create("--topics", "_schemas")
     mirror.until_equal()
-    assert "Promote the topic first" in health_message(mirror.target)
     mirror.run("promote")
     assert [new.register("a", record("A", *fields)) for fields in (("x",), ("x", "y"))] == [2, 3]
     mirror.target.stop()

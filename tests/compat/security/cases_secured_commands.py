@@ -94,7 +94,12 @@ STEPS = [
     ("export", "", 0, "orders"),
     ("apply", "{folder}/cluster.yaml --dry-run", 0, "topic new"),
     ("debug bundle", "", 0, "moldau_ready"),
+    ("backup run", "{folder} --once", 0, "point"),
+    ("backup restore", "{folder} --topic orders --as copy --dry-run", 0, "atomic"),
+    ("backup retention", "{folder} --dry-run", 0, "KEY"),
     ("topic delete", "orders", 0, "orders"),
+    ("topic undelete", "orders", 0, "orders"),
+    ("topic delete", "orders --purge", 0, "orders"),
 ]
 
 

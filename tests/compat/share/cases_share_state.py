@@ -2,8 +2,9 @@
 from harness.admin_port import metrics
 from harness.cases import case
 from harness.cluster import Cluster, replacement_for
+from harness.commands import moldau
 from harness.share_state import ACKNOWLEDGED, STATE_TOPIC, call_state, state_batches, state_key
-from harness.topics import create, create_unreplicated, delete_on, topic_metadata
+from harness.topics import create, create_unreplicated, topic_metadata
 from harness.waiting import wait_until
 
 PRUNING = {"share.coordinator.state.topic.num.partitions": "1", "share.coordinator.state.topic.prune.interval.ms": "50",
@@ -50,7 +51,7 @@ def share_state_outlasts_pruning_and_ends_with_its_topic(context):
     node.kill9()
     check_stored(node.start(), topic_id)
     assert metrics(node)["moldau_share_state_partitions"] == 2
-    delete_on(node, "jobs")
+    moldau(node, "topic", "delete", "jobs", "--purge")
     wait_for_records(node, 0)
     assert metrics(node)["moldau_share_state_partitions"] == 0
 

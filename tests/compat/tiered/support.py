@@ -19,6 +19,7 @@ TIERED = {"remote.storage.enable": "true", "internal.segment.bytes": "1750", "lo
 def tier_properties(brokers=1):
     """Everything but the store."""
     return {"remote.log.storage.system.enable": "true",
+            "moldau.deleted.topic.retention.ms": "0",
             "remote.log.manager.task.interval.ms": "100",
             "remote.log.manager.task.retry.backoff.ms": "100",
             "remote.log.manager.task.retry.backoff.max.ms": "500",
