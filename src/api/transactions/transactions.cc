@@ -32,6 +32,17 @@ ProducerIdAndEpoch producer_in(const Message& message) {
   return {ProducerId(message.producer_id), ProducerEpoch(message.producer_epoch)};
 }
 
+// A restore or a mirror's stop has fenced the producers of another cluster, whose transactional ids are unknown here. Flink repeats
+// the commits of the checkpoint that it resumes from. It accepts that they are fenced, but fails for ever if they are unknown.
+ErrorCode error_of_end(const ClusterImage& image, ErrorCode error) {
+  if (error != ErrorCode::kInvalidProducerIdMapping || image.feature_level(kMirrorFeature) == 0) return error;
+  image.topic_ids().for_each([&](const std::string& name, const Uuid& /*id*/) {
+    const ConfigValues* configs = image.configs(ConfigType::kTopic, name);
+    if (configs && configs->find(kMirrorKey)) error = ErrorCode::kProducerFenced;
+  });
+  return error;
+}
+
 // One AddPartitionsToTxn request, whose transactions may belong to different shards.
 class PendingAdd {
  public:
@@ -209,10 +220,12 @@ void handle_end_txn(Services& services, Call call) {
   call.take_frame();
   io::Lane& lane = call.lane();
   services.broker->transactions.end_transaction(
-      lane, std::move(end), [call = std::move(call)](const Result<ProducerIdAndEpoch>& next) mutable {
+      lane, std::move(end),
+      [&services, call = std::move(call)](const Result<ProducerIdAndEpoch>& next) mutable {
         if (!next)
           return call.refuse_whole(
-              {fenced_as_known(next.error().code, call.version() >= kFirstWithProducerFenced)});
+              {fenced_as_known(error_of_end(services.image(call.lane()), next.error().code),
+                               call.version() >= kFirstWithProducerFenced)});
         call.reply(
             protocol::EndTxnResponse{.producer_id = next->id.value, .producer_epoch = next->epoch.value});
       });

@@ -1,13 +1,16 @@
 """Flink keeps running totals exactly once, in Avro with the built-in schema registry. (./dev release-check pipelines)"""
 import collections
 import io
+import shutil
 
 import pytest
 
 from clients import clients
 from compat.pipelines.pipeline import (MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key,
                                        kill_and_restart, slow_down_and_recover, wait_for_offsets)
+from compat.recovery.undoing import Store
 from harness import topics
+from harness.cluster import kill_together
 from harness.registry import registry_cluster
 from harness.venv import require
 from harness.waiting import wait_until
@@ -103,3 +106,48 @@ def test_flink_with_avro_survives_kills(context, naming):
     for registry in registries.values():
         assert registry.call("GET", "subjects", "totals-value", "versions") == list(range(1, len(ids) + 1))
         assert {registry.call("GET", "subjects", "totals-value", "versions", n + 1)["id"] for n in range(len(ids))} == ids
+
+
+def test_flink_resumes_in_a_restored_cluster_from_an_older_checkpoint(context):
+    flink, store = Application(context, "FlinkTotals", clients.flink_jars()), Store(context)
+    cluster, registries = registry_cluster(context, controller=None, properties=PROPERTIES)
+    topics.create(cluster, "payments", 3, ACCOUNTS)
+    topics.create(cluster, "totals", 3, 3)
+    checkpoints = context.folder / "checkpoints"
+
+    def start_flink(*more):
+        settings = FLINK | {"parallelism.default": 2, "execution.checkpointing.dir": checkpoints.as_uri(),
+                            "execution.checkpointing.num-retained": 1000}
+        flink.start(cluster.bootstrap, ",".join(registry.url for registry in registries.values()), "INCREMENTING", RECORDS_PER_SCHEMA,
+                    *(f"{key}={value}" for key, value in settings.items()), *more)
+    feed = context.close_at_end(Feed(cluster, "payments", ACCOUNTS, 200, payments(registries[1])))
+    output = context.close_at_end(Reader(cluster, "totals"))
+    start_flink()
+    output.wait_for(1, feed.check, flink.check)
+    output.wait_for(feed.count, feed.check, flink.check)
+    older = max(checkpoints.glob("*/chk-*/_metadata"), key=lambda path: int(path.parent.name.removeprefix("chk-"))).parent
+    output.wait_for(feed.count + 200, feed.check, flink.check)
+    count = feed.finish()
+    assert store.take(cluster)["atomic"]
+    flink.process.kill9()
+    kill_together(*cluster.brokers.values())
+    for broker in cluster.brokers.values():
+        shutil.rmtree(broker.data)
+
+    cluster, registries = registry_cluster(context, controller=None, properties=PROPERTIES, formatted=False, prefix="restored")
+    store.call(cluster, "restore")
+    output = context.close_at_end(Reader(cluster, "totals"))
+    start_flink(f"execution.state-recovery.path={older.as_uri()}")
+    client = require("confluent_kafka.schema_registry").SchemaRegistryClient({"url": registries[1].url})
+    decode = require("confluent_kafka.schema_registry.avro").AvroDeserializer(client)
+    where = require("confluent_kafka.serialization").SerializationContext("totals", "value")
+    expected, seen = {(total["amount"], total["total"]) for _, total in totals(count)}, []
+
+    def has_resumed():
+        """What Flink wrote between the checkpoint and the point comes twice, with the same totals."""
+        flink.check()
+        output.poll()
+        seen.extend((row["amount"], row["total"]) for row in (decode(record.value, where) for record in output.records[len(seen):]))
+        assert set(seen) <= expected
+        return len(seen) > len(set(seen)) == count
+    wait_until(has_resumed, 90, lambda: f"{count} totals; there are {len(set(seen))}\n{flink.process.output()[-3000:]}")

@@ -25,6 +25,7 @@ from harness.registry import record, registry_node
 from harness.sasl import client_properties
 from harness.waiting import wait_until
 
+PRODUCER_FENCED = 90
 SECURED = AUTHORIZER | {"super.users": "User:ANONYMOUS"}
 
 
@@ -101,6 +102,9 @@ def test_open_transactions_are_aborted_and_gaps_stay(context):
     store.call(target, "restore")
     for topic in "out", "expired":
         fill(target, topic, "later")
+    commit = {"transactional_id": "writer", "producer_id": 0, "producer_epoch": 0, "committed": True}
+    transactional(target, "loads the coordinator")
+    assert target.call("EndTxn", 3, commit)["error_code"] == PRODUCER_FENCED  # which Flink accepts
     assert values(target, 0) == ["committed", "later"] and receive(target, "table")[-1] == "7 7"
     assert int(receive(target, "expired")[0].split()[0]) >= 2
 
@@ -271,6 +275,22 @@ def test_backup_in_a_bucket(context, kind):
     lost = min(server.objects("prod/backup/data/"))
     server.request("DELETE", lost)
     assert lost in store.view("verify").stdout
+
+
+@pytest.mark.full
+def test_backup_in_a_bucket_with_object_lock(context):
+    server = context.close_at_end(Minio(context.folder / "s3")).start()
+    rule = (b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>"
+            b"<Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
+    assert server.request("DELETE")[0] == 204 and server.request("PUT", more={"x-amz-bucket-object-lock-enabled": "true"})[0] == 200
+    assert server.request("PUT", query={"object-lock": ""}, body=rule)[0] == 200
+    source, store = with_orders(context), Store(context, server.properties)
+    for value in "de":
+        fill(source, "orders", value)
+        store.take(source, "--keep 1s")
+    store.call(source, "restore", "--topic orders --as copy")
+    assert receive(source, "copy") == receive(source, "orders")
+    assert b"COMPLIANCE" in server.request("GET", min(server.objects("backup/data/")), {"retention": ""})[1]
 
 
 @pytest.mark.full

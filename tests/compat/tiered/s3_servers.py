@@ -55,12 +55,13 @@ class S3Server:
         if self.process:
             self.process.kill9()
 
-    def signed(self, method, key="", query=None, body=b""):
+    def signed(self, method, key="", query=None, body=b"", more=None):
         """The target and the headers of a request, with Signature Version 4."""
         path = urllib.parse.quote(f"/{BUCKET}/{key}" if key else f"/{BUCKET}")
         query = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
         now, payload = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), hashlib.sha256(body).hexdigest()
         headers = {"host": f"{HOST}:{self.port}", "x-amz-content-sha256": payload, "x-amz-date": now}
+        headers = dict(sorted((headers | (more or {})).items()))
         names, scope = ";".join(headers), f"{now[:8]}/{REGION}/s3/aws4_request"
         canonical = "\n".join([method, path, query, *map(":".join, headers.items()), "", names, payload])
         signature = f"AWS4{SECRET_KEY}".encode()
@@ -69,12 +70,12 @@ class S3Server:
         headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={names}, Signature={signature.hex()}"
         return f"{path}?{query}" if query else path, headers
 
-    def request(self, method, key="", query=None, body=b""):
+    def request(self, method, key="", query=None, body=b"", more=None):
         """The status and the body."""
         connection = (http.client.HTTPSConnection(HOST, self.port, timeout=60, context=self.authority.client()) if self.authority
                       else http.client.HTTPConnection(HOST, self.port, timeout=60))
         try:
-            target, headers = self.signed(method, key, query, body)
+            target, headers = self.signed(method, key, query, body, more)
             connection.request(method, target, body, headers)
             response = connection.getresponse()
             return response.status, response.read()
