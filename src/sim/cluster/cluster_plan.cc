@@ -42,6 +42,7 @@ void draw_tier_settings(Prng& prng, ClusterPlan& plan) {
   const auto between = [&prng](int64_t min, int64_t max) { return std::to_string(prng.between(min, max)); };
   const std::map<std::string, std::string> configs = {
       {"remote.log.storage.system.enable", "true"},
+      {"moldau.deleted.topic.retention.ms", "0"},
       {"rsm.config.storage.s3.bucket.name", std::string(S3Bucket::kName)},
       {"rsm.config.storage.s3.endpoint.url", fmt::format("http://{}:{}", S3Server::kHost, S3Server::kPort)},
       {"rsm.config.storage.s3.api.call.attempt.timeout", "1500"},

@@ -66,8 +66,8 @@ const std::array<Exclusion, 4> kExclusions{{
     {kVictim, {kAnyLoss, kLostDisks, kOutages, kDamage, kRecovery, kHalfDead}},
     // The quota is about what the producers write, so a backup would never catch up.
     {kBackup, {kQuotas}},
-    // Nothing repairs a kept log, and a full disk drops it.
-    {kUndelete, {kAnyLoss, kLostDisks, kVictim, kDamage, kFullDisks}},
+    // Nothing repairs a kept log, and a full disk drops it. Tiered runs wait for the sweep of deleted topics.
+    {kUndelete, {kAnyLoss, kLostDisks, kVictim, kDamage, kFullDisks, kTiering}},
 }};
 
 std::string pair_counter(const FeatureRow& first, const FeatureRow& second) {
