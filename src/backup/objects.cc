@@ -144,10 +144,10 @@ std::string point_key(int64_t number, WallMs time_ms, std::string_view unique) {
 std::optional<int64_t> number_of_key(std::string_view key) {
   const std::string_view name = key.substr(key.find('/') + 1);
   if (name.size() <= kKeyNumberDigits || name[kKeyNumberDigits] != '-') return std::nullopt;
+  const std::string_view digits = name.substr(0, kKeyNumberDigits);
   int64_t number = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + kKeyNumberDigits, number);
-  return error == std::errc() && end == name.data() + kKeyNumberDigits && number >= 0 ? std::optional(number)
-                                                                                      : std::nullopt;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
+  return error == std::errc() && end == digits.end() && number >= 0 ? std::optional(number) : std::nullopt;
 }
 
 std::optional<WallMs> time_of_point_key(std::string_view key) {

@@ -148,7 +148,7 @@ void Mirrors::copy(io::Lane& from, ports::Kept<protocol::CopyBatchesRequest> req
                         ? Buffer()
                         : frame.slice(static_cast<size_t>(bytes.data() - frame.data()), bytes.size()),
                     std::move(reply));
-  };
+  };  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): std::move_only_function frees its target
   io::gather<PushOutcome>(
       from, lanes, take, [done = std::move(done)](std::vector<PushOutcome> outcomes) mutable {
         ports::Kept<protocol::CopyBatchesResponse> response;

@@ -115,8 +115,9 @@ Status Loader::send_chunks(std::span<const Chunk> chunks) {
     Target& target = *by_chain_.at(first.chain);
     Piece& piece = pieces.emplace_back(&target, first.batches);
     done_ += first.size;
-    for (bool is_joined = false; ++i < chunks.size() && chunks[i].chain == first.chain; is_joined = true) {
-      if (!is_joined) joined.emplace_back(as_text(piece.batches));
+    const size_t second = ++i;
+    for (; i < chunks.size() && chunks[i].chain == first.chain; ++i) {
+      if (i == second) joined.emplace_back(as_text(piece.batches));
       piece.batches = as_bytes(joined.back().append(as_text(chunks[i].batches)));
       done_ += chunks[i].size;
     }

@@ -22,6 +22,7 @@ namespace moldau::backup {
 namespace {
 
 constexpr Duration kStopPatience = std::chrono::minutes(2);
+constexpr size_t kPartitionsPerRequest = 5000;  // the controller refuses 10,000 records
 
 // They are about the brokers or the state of the saved cluster.
 bool is_left_behind(std::string_view key) {
@@ -209,7 +210,8 @@ Status Restore::create(std::span<const RestoredTopic* const> topics, bool valida
   for (const RestoredTopic* topic : topics) {
     auto& entry = request.topics.emplace_back();
     entry.name = topic->name;
-    entry.num_partitions = static_cast<int32_t>(topic->saved->partitions.size());
+    entry.num_partitions =
+        static_cast<int32_t>(std::min(topic->saved->partitions.size(), kPartitionsPerRequest));
     entry.replication_factor = factor_of(*topic->saved);
     for (const auto& [key, value] : configs_of(*topic))
       entry.configs.push_back({arena.keep(key), arena.keep(value)});
@@ -241,13 +243,29 @@ Status Restore::create_missing(bool validate_only) {
   return some.empty() ? Status() : create(some, validate_only);
 }
 
+Status Restore::grow(const RestoredTopic& topic) {
+  const size_t wanted = topic.saved->partitions.size();
+  for (size_t count = kPartitionsPerRequest; count < wanted;) {
+    count = std::min(count + kPartitionsPerRequest, wanted);
+    const std::pair step(topic.name, static_cast<int32_t>(count));
+    TRY_ASSIGN(const auto outcomes, client::grow_topics(p_.cluster, {&step, 1}, false));
+    for (const client::TopicOutcome& outcome : outcomes)
+      if (outcome.error_code != 0 &&
+          !outcome.is(ErrorCode::kInvalidPartitions))  // an earlier run has done it
+        return std::unexpected(client::answer_error(topic.name, outcome.error_code, outcome.error_message));
+  }
+  return {};
+}
+
 Status Restore::create_topics() {
-  if (ids_.size() == p_.topics.size()) return {};
-  TRY(create_mirror());
   size_t largest = 0;
   for (const RestoredTopic& topic : p_.topics) largest = std::max(largest, topic.saved->partitions.size());
   client::expect_new_partitions(p_.cluster, static_cast<int64_t>(largest));
-  return create_missing(false);
+  if (ids_.size() < p_.topics.size()) TRY(create_mirror());
+  TRY(create_missing(false));
+  for (const RestoredTopic& topic : p_.topics)
+    if (!ending_.contains(topic.name)) TRY(grow(topic));
+  return {};
 }
 
 // ---- records and positions

@@ -51,6 +51,7 @@ class Restore {
   Status create_mirror();
   Status create(std::span<const RestoredTopic* const> topics, bool validate_only);
   Status create_missing(bool validate_only);
+  Status grow(const RestoredTopic& topic);
   int16_t factor_of(const SavedTopic& saved) const;
   config::Properties configs_of(const RestoredTopic& topic);
   std::vector<Loader::Target> targets() const;

@@ -40,11 +40,10 @@ protocol::FetchRequest batches_request(std::span<FollowedPartition* const> parti
   for (const FollowedPartition* partition : partitions) {
     if (request.topics.empty() || request.topics.back().topic != partition->topic->name)
       request.topics.push_back({.topic = partition->topic->name, .topic_id = partition->topic->id});
-    request.topics.back().partitions.push_back(
-        {.partition = partition->index,
-         .current_leader_epoch = partition->leader_epoch,
-         .fetch_offset = partition->chain.fetch_offset().value,
-         .partition_max_bytes = partition->chain.end >= partition->target ? 1 : kPartitionFetchBytes});
+    request.topics.back().partitions.push_back({.partition = partition->index,
+                                                .current_leader_epoch = partition->leader_epoch,
+                                                .fetch_offset = partition->chain.fetch_offset().value,
+                                                .partition_max_bytes = kPartitionFetchBytes});
   }
   return request;
 }
@@ -57,6 +56,23 @@ PartitionsByName by_name(std::span<FollowedPartition* const> partitions) {
 
 std::string code_text(int16_t code) {
   return std::string(error_name(static_cast<ErrorCode>(code)));
+}
+
+void take_offsets(const protocol::ListOffsetsResponse& response, PartitionsByName& asked,
+                  const std::function<void(FollowedPartition&, Offset)>& take) {
+  for (const auto& topic : response.topics) {
+    for (const auto& found : topic.partitions) {
+      const auto partition = asked.extract({topic.name, found.partition_index});
+      if (!partition) continue;
+      const bool is_known = found.error_code == 0 && found.offset >= 0;
+      partition.mapped()->problem = is_known ? "" : code_text(found.error_code);
+      if (is_known) take(*partition.mapped(), Offset(found.offset));
+    }
+  }
+}
+
+std::string problem_of(const Result<client::Reply<protocol::FetchResponse>>& reply) {
+  return reply ? code_text(reply->message.error_code) : reply.error().message;
 }
 
 }  // namespace
@@ -86,15 +102,7 @@ void Follower::list(Partitions partitions, int64_t timestamp,
       for (const auto& [name, partition] : asked) partition->problem = replies[i].error().message;
       continue;
     }
-    for (const auto& topic : replies[i]->message.topics) {
-      for (const auto& found : topic.partitions) {
-        const auto partition = asked.extract({topic.name, found.partition_index});
-        if (!partition) continue;
-        const bool is_known = found.error_code == 0 && found.offset >= 0;
-        partition.mapped()->problem = is_known ? "" : code_text(found.error_code);
-        if (is_known) take(*partition.mapped(), Offset(found.offset));
-      }
-    }
+    take_offsets(replies[i]->message, asked, take);
   }
 }
 
@@ -188,10 +196,7 @@ Result<bool> Follower::fetch(Partitions partitions) {
   for (size_t i = 0; i < replies.size(); ++i) {
     PartitionsByName asked = by_name(led.at(asks[i].broker));
     if (!replies[i] || replies[i]->message.error_code != 0) {
-      for (const auto& [name, partition] : asked)
-        note_failure(*partition,
-                     replies[i] ? code_text(replies[i]->message.error_code) : replies[i].error().message,
-                     began);
+      for (const auto& [name, partition] : asked) note_failure(*partition, problem_of(replies[i]), began);
       continue;
     }
     throttle_ms = std::max(throttle_ms, replies[i]->message.throttle_time_ms);

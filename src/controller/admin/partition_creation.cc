@@ -63,9 +63,18 @@ Status create(const ControllerView& view, const CreatePartitionsRequest::CreateP
              assign_more_partitions(view, *topic, wish, count, random));
   const int16_t version = view.image.metadata_version().partition_record;
   auto index = static_cast<int32_t>(topic->partitions.size());
-  for (const PartitionRegistration& partition : partitions)
+  const auto mark = mirror::TopicMark::read(view.image, topic->name);
+  for (PartitionRegistration partition : partitions) {
+    if (mark && !mark->is_ending()) partition.leader_epoch = mark->base_epoch;
     records.add(partition.to_record(topic->id, PartitionId(index++)), version);
+  }
   return {};
+}
+
+// A restore creates a large topic in steps.
+bool may_grow(const mirror::TopicMark& mark) {
+  return mark.state == mirror::State::kStopped ||
+         (!mark.is_ending() && mark.mirror.starts_with(mirror::kRestorePrefix));
 }
 
 }  // namespace
@@ -86,7 +95,7 @@ Result<Plan<CreatePartitionsResponse>> plan_create_partitions(const ControllerVi
     }
     if (seen == 0) continue;
     if (const auto mark = mirror::TopicMark::read(view.image, topic.name);
-        mark && mark->state != mirror::State::kStopped && TopicAccess::allows(access.alter, topic.name)) {
+        mark && !may_grow(*mark) && TopicAccess::allows(access.alter, topic.name)) {
       answer(plan, topic.name, std::unexpected(mirror::read_only_error(topic.name, *mark)));
       continue;
     }

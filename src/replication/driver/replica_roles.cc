@@ -197,11 +197,12 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     defence.observe(role.standing, role.in_sync, taken.leads);
     if (role.in_sync && !continues) log.damage().set_complete();
     defence.set_given_up(std::move(role.given_up));
-    if (taken.leads)
+    if (taken.leads) {
       partition->lead(role.term, high_watermark);
-    else
+      partition->appender().end_earlier_transactions(role.noted_markers, role.undeleted_epoch);
+    } else {
       taken.new_epoch = partition->follow(role.term.epoch, role.leader, high_watermark);
-    if (taken.leads) partition->appender().end_earlier_transactions(role.noted_markers, role.undeleted_epoch);
+    }
     if (continues)
       partition->continuation().start(role.term.recovering,
                                       [this, id] { p_.lane.post([this, id] { update_now(id); }); });

@@ -258,6 +258,20 @@ def test_bad_input_is_refused(context):
 
 
 @pytest.mark.full
+def test_a_topic_with_more_partitions_than_one_request_creates(context):
+    source, store = node(context, folder="source"), Store(context)
+    moldau(source, "topic", "create", "big", "--partitions", 6000)
+    moldau(source, "topic", "alter", "big", "--partitions", 10_500)
+    moldau(source, "produce", "big", "-k", ":", input="".join(f"{n}:{n}\n" for n in range(30_000)).encode())
+    store.take(source)
+    store.take(source)  # compares the last batch of each partition
+    source.kill9()
+    target = node(context, folder="target")
+    store.call(target, "restore")
+    assert sorted(map(int, moldau(target, "consume", "big", "--exit").stdout.split())) == list(range(30_000))
+
+
+@pytest.mark.full
 @pytest.mark.parametrize("kind", [Minio, SeaweedFs])
 def test_backup_in_a_bucket(context, kind):
     server = context.close_at_end(kind(context.folder / "s3")).start()
