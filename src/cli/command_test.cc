@@ -352,7 +352,7 @@ TEST_F(Commands, DeletingAnInternalTopicNeedsConsent) {
   for (const char* reply : {"", "\n", "no\n"})
     refused("topic delete t __consumer_offsets", 1, "nothing was changed", reply);
   done("topic describe t __consumer_offsets");
-  refused("topic delete __consumer_offsets", 0, "Go on? [y/N]", "Y\n");
+  refused("topic delete __consumer_offsets", 0, "cannot be undone. [y/N]", "Y\n");
   create_offsets_topic();
   interactive_ = false;
   refused("topic delete __consumer_offsets", 1, "Add --yes");

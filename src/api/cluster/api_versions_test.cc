@@ -44,7 +44,7 @@ TEST_F(ApiVersionsTest, TellsWhatIsServedHereInEveryVersion) {
   TestBench controller(protocol::ListenerKind::kController);
   controller.images.image = bench.images.image;
   const auto response = controller.ask(from(), 4);
-  ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kController).size() - 2);
+  ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kController).size() - 4);
   EXPECT_EQ(response.api_keys[0].api_key, 1);
 }
 

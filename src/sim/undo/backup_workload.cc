@@ -65,10 +65,8 @@ class BackupWorkload final : public Workload {
   void run() {
     while (!has_ended()) {
       client::Cluster cluster(wire_, wire_.cluster_options());
-      const bool restores = point_ && !is_restored_;
-      const bool is_killed = (disturbs_ || restores) && clients_.prng.chance(restores ? 70 : 50);
-      bucket_.calls_left = is_killed ? clients_.prng.between(1, restores ? 12 : 60) : -1;
-      const Status ended = restores ? restore(cluster) : back_up(cluster);
+      bucket_.calls_left = disturbs_ && clients_.prng.chance(50) ? clients_.prng.between(1, 60) : -1;
+      const Status ended = point_ && !is_restored_ ? restore(cluster) : back_up(cluster);
       if (!ended) problem_ = ended.error().message;
       wire_.pause(from_ms(clients_.prng.between(1, 500)));
     }
@@ -139,7 +137,10 @@ class BackupWorkload final : public Workload {
     // The last attempt has ended without knowing it.
     is_restored_ = has_loaded_ && !checked && checked.error().code == ErrorCode::kTopicAlreadyExists;
     TRY(checked);
-    if (restore.continues()) clients_.rare.met("backup: a restore continues");
+    if (restore.continues())
+      clients_.rare.met("backup: a restore continues");
+    else if (clients_.prng.chance(80))
+      bucket_.calls_left = clients_.prng.between(1, 6);
     TRY(restore.create_topics());
     TRY(restore.load());
     has_loaded_ = true;

@@ -90,7 +90,7 @@ TEST(ForcedFeature, Undelete) {
 }
 
 TEST(ForcedFeature, BackupAndRestore) {
-  expect_clean("backup", 1, 6, {"backup: an atomic point", "backup: a restore continues"});
+  expect_clean("backup", 1, 4, {"backup: an atomic point", "backup: a restore continues"});
 }
 
 TEST(ForcedFeature, ASeedReplaysToTheSameTrace) {
