@@ -44,7 +44,8 @@ Status GroupLog::replay_to(Offset end, RecordReader& reader) {
   Status status;
   size_t done = 0;
   BatchWalk walk(as_bytes(unread_), CrcCheck::kTrust);
-  for (NextBatch next = walk.next(); next.whole() && next.header().base_offset() < end; next = walk.next()) {
+  for (NextBatch next = walk.next(); next.what == BatchFound::kBatch && next.header().base_offset() < end;
+       next = walk.next()) {
     const BatchHeader batch = next.header();
     if (Status replayed =
             replay_records(batch, reader, [&](const RecordView& record) { return replay(batch, record); });
@@ -93,7 +94,7 @@ void GroupLog::end_transaction(ProducerId producer, bool commit) {
 Status CommitLog::add(Bytes batches, RecordReader& reader) {
   Status status;
   BatchWalk walk(batches, CrcCheck::kTrust);
-  for (NextBatch next = walk.next(); next.whole(); next = walk.next()) {
+  for (NextBatch next = walk.next(); next.what == BatchFound::kBatch; next = walk.next()) {
     if (next.header().is_control()) continue;
     if (Status replayed =
             replay_records(next.header(), reader, [&](const RecordView& record) { return replay(record); });

@@ -14,7 +14,7 @@ SOURCES = {path.stem: path for path in sorted((ROOT / "src").rglob("*_fuzz.cc"))
 SECONDS = {"protocol_fuzz": 60}
 OTHERS_SECONDS = 20
 # A zstd frame may ask for a window of 128 MiB, and is given it.
-MALLOC_LIMIT_MB = {"record_fuzz": 200, "codec_fuzz": 200, "otlp_fuzz": 200}
+MALLOC_LIMIT_MB = {"record_fuzz": 200, "codec_fuzz": 200, "otlp_fuzz": 200, "objects_fuzz": 200}
 
 
 def names():
