@@ -10,6 +10,7 @@
 #include "config/value.h"
 #include "metadata/defaults.h"
 #include "metadata/lost_ends.h"
+#include "metadata/marker_rounds.h"
 #include "protocol/codec.h"
 #include "protocol/metadata_record.h"
 
@@ -99,6 +100,18 @@ RecordBuffer records_of_topic(const ClusterImage& image, const TopicImage& topic
   return records;
 }
 
+std::string earlier_markers_prefix(const Uuid& id) {
+  return id.text() + "/e/";
+}
+
+TransactionMarker noted_marker_of(const std::string& key, const std::string& value) {
+  const std::vector<std::string_view> fields = config::split_list(value);
+  const ProducerId producer(config::parse_integer(key.substr(key.rfind('/') + 1)).value_or(-1));
+  return {.producer = {producer, ProducerEpoch(static_cast<int16_t>(note_number(fields, 0)))},
+          .commit = note_number(fields, 1) != 0,
+          .coordinator_epoch = static_cast<int32_t>(note_number(fields, 2))};
+}
+
 }  // namespace
 
 bool all_nodes_keep_deleted_topics(const ClusterImage& image) {
@@ -173,13 +186,22 @@ Result<KeptMetadata> read_kept_metadata(const ClusterImage& image, const Uuid& i
 std::vector<TransactionMarker> noted_markers(const ClusterImage& image, const Uuid& id) {
   std::vector<TransactionMarker> markers;
   each_note_entry(image, note_markers_prefix(id), [&](const std::string& key, const std::string& value) {
-    const std::vector<std::string_view> fields = config::split_list(value);
-    const ProducerId producer(config::parse_integer(key.substr(key.rfind('/') + 1)).value_or(-1));
-    markers.push_back({.producer = {producer, ProducerEpoch(static_cast<int16_t>(note_number(fields, 0)))},
-                       .commit = note_number(fields, 1) != 0,
-                       .coordinator_epoch = static_cast<int32_t>(note_number(fields, 2))});
+    markers.push_back(noted_marker_of(key, value));
   });
   return markers;
+}
+
+MarkerRounds marker_rounds(const ClusterImage& image, const Uuid& id) {
+  MarkerRounds rounds;
+  const auto note = find_deletion_note(image, id);
+  if (!note) return rounds;
+  const std::string prefix = earlier_markers_prefix(id);
+  each_note_entry(image, prefix, [&](const std::string& key, const std::string& value) {
+    const auto epoch = config::parse_integer(key.substr(prefix.size(), key.rfind('/') - prefix.size()));
+    rounds[LeaderEpoch(static_cast<int32_t>(epoch.value_or(-1)))].push_back(noted_marker_of(key, value));
+  });
+  rounds[note->undeleted_epoch] = noted_markers(image, id);
+  return rounds;
 }
 
 bool has_noted_marker(const ClusterImage& image, const Uuid& id, ProducerId producer) {
@@ -189,7 +211,16 @@ bool has_noted_marker(const ClusterImage& image, const Uuid& id, ProducerId prod
 
 void add_deletion_note(RecordBuffer& records, const ClusterImage& image, const TopicImage& topic,
                        WallMs deleted_ms, WallMs expires_ms) {
-  remove_note_entries(records, image, topic.id.text() + "/");
+  const std::string markers = note_markers_prefix(topic.id);
+  if (const auto earlier = find_deletion_note(image, topic.id))
+    each_note_entry(image, markers, [&](const std::string& key, const std::string& value) {
+      set_note_entry(records,
+                     fmt::format("{}{}/{}", earlier_markers_prefix(topic.id), earlier->undeleted_epoch.value,
+                                 key.substr(markers.size())),
+                     value);
+    });
+  remove_note_entries(records, image, markers);
+  remove_note_entries(records, image, note_pieces_prefix(topic.id));
   set_note(records, {topic.id, topic.name, deleted_ms, expires_ms});
   const RecordBuffer kept = records_of_topic(image, topic);
   protocol::Encoder bytes;
@@ -207,7 +238,9 @@ void add_noted_marker(RecordBuffer& records, const Uuid& id, const TransactionMa
 }
 
 void note_undeletion(RecordBuffer& records, const ClusterImage& image, DeletionNote note, LeaderEpoch epoch) {
-  if (noted_markers(image, note.id).empty()) return remove_deletion_note(records, image, note.id);
+  if (std::ranges::all_of(marker_rounds(image, note.id),
+                          [](const auto& round) { return round.second.empty(); }))
+    return remove_deletion_note(records, image, note.id);
   remove_note_entries(records, image, note_pieces_prefix(note.id));
   note.undeleted_epoch = epoch;
   set_note(records, note);
