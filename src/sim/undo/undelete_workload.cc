@@ -7,6 +7,7 @@
 #include "client/groups.h"
 #include "operations/admin/topic_changes.h"
 #include "operations/undelete/deleted_topics.h"
+#include "protocol/messages/offset_commit.h"
 #include "sim/clients/partition_tail.h"
 #include "sim/clients/script_wire.h"
 #include "sim/compaction/keyed_producer.h"
@@ -91,11 +92,24 @@ class UndeleteWorkload final : public Workload {
       return invalid_request(fmt::format("the position is {}, not {}", positions[partition], position_));
     has_position_ = true;
     if (!deletes_) return {};
-    TRY(client::commit_offsets(cluster, kUndeletedGroup, {{partition, position_ + 1}}));
+    TRY(commit(cluster, position_ + 1));
     ++position_;
     const std::pair<std::string, Uuid> target(kUndeletedTopic, id);
     TRY(client::delete_topics(cluster, {&target, 1}));
     return {};
+  }
+
+  // The number is no position in the log. With this epoch, no election moves it.
+  static Status commit(client::Cluster& cluster, int64_t number) {
+    protocol::OffsetCommitRequest request{.group_id = kUndeletedGroup};
+    request.topics.push_back({.name = kUndeletedTopic});
+    request.topics.back().partitions.push_back(
+        {.committed_offset = number, .committed_leader_epoch = INT32_MAX});
+    TRY_ASSIGN(const auto reply,
+               client::ask_coordinator(cluster, kUndeletedGroup, request, client::first_commit_error,
+                                       client::kOffsetCommitVersions));
+    const ErrorCode error = client::first_commit_error(reply.message);
+    return error == ErrorCode::kNone ? Status() : fail(error);
   }
 
   static Status undelete(client::Cluster& cluster) {
