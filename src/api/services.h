@@ -109,6 +109,7 @@ struct Services {
   std::vector<HeldMetadata> held_metadata;  // likewise
   bool unstable_api_versions = false;       // unstable.api.versions.enable
   int32_t max_described_partitions = 2000;  // max.request.partition.size.limit
+  int64_t transactional_id_expiration_ms = 0;
   quota::NodeQuotas* quotas = nullptr;
   std::shared_ptr<telemetry::Collector> telemetry;          // null: telemetry.enable is false
   std::shared_ptr<ShareDelivery> share_delivery = nullptr;  // null: this node is no broker

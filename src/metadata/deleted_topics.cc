@@ -10,7 +10,6 @@
 #include "config/value.h"
 #include "metadata/defaults.h"
 #include "metadata/lost_ends.h"
-#include "metadata/marker_rounds.h"
 #include "protocol/codec.h"
 #include "protocol/metadata_record.h"
 
@@ -183,25 +182,20 @@ Result<KeptMetadata> read_kept_metadata(const ClusterImage& image, const Uuid& i
   return kept;
 }
 
-std::vector<TransactionMarker> noted_markers(const ClusterImage& image, const Uuid& id) {
-  std::vector<TransactionMarker> markers;
-  each_note_entry(image, note_markers_prefix(id), [&](const std::string& key, const std::string& value) {
-    markers.push_back(noted_marker_of(key, value));
-  });
-  return markers;
-}
-
-MarkerRounds marker_rounds(const ClusterImage& image, const Uuid& id) {
-  MarkerRounds rounds;
+Undeletions undeletions_of(const ClusterImage& image, const Uuid& id) {
+  Undeletions all;
   const auto note = find_deletion_note(image, id);
-  if (!note) return rounds;
+  if (!note) return all;
   const std::string prefix = earlier_markers_prefix(id);
   each_note_entry(image, prefix, [&](const std::string& key, const std::string& value) {
     const auto epoch = config::parse_integer(key.substr(prefix.size(), key.rfind('/') - prefix.size()));
-    rounds[LeaderEpoch(static_cast<int32_t>(epoch.value_or(-1)))].push_back(noted_marker_of(key, value));
+    all[LeaderEpoch(static_cast<int32_t>(epoch.value_or(-1)))].push_back(noted_marker_of(key, value));
   });
-  rounds[note->undeleted_epoch] = noted_markers(image, id);
-  return rounds;
+  std::vector<TransactionMarker>& latest = all[note->undeleted_epoch];
+  each_note_entry(image, note_markers_prefix(id), [&](const std::string& key, const std::string& value) {
+    latest.push_back(noted_marker_of(key, value));
+  });
+  return all;
 }
 
 bool has_noted_marker(const ClusterImage& image, const Uuid& id, ProducerId producer) {
@@ -238,9 +232,6 @@ void add_noted_marker(RecordBuffer& records, const Uuid& id, const TransactionMa
 }
 
 void note_undeletion(RecordBuffer& records, const ClusterImage& image, DeletionNote note, LeaderEpoch epoch) {
-  if (std::ranges::all_of(marker_rounds(image, note.id),
-                          [](const auto& round) { return round.second.empty(); }))
-    return remove_deletion_note(records, image, note.id);
   remove_note_entries(records, image, note_pieces_prefix(note.id));
   note.undeleted_epoch = epoch;
   set_note(records, note);

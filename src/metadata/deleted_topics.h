@@ -21,7 +21,7 @@ struct DeletionNote {
   Uuid id;
   std::string name;
   WallMs deleted_ms = 0, expires_ms = 0;
-  // The first leader epoch after an undelete. The note then stays only for its markers.
+  // The first leader epoch after an undelete. The note then stays for the topic's leaders.
   LeaderEpoch undeleted_epoch = kNoLeaderEpoch;
 };
 
@@ -46,8 +46,10 @@ std::optional<DeletionNote> find_kept_topic(const ClusterImage& image, const Uui
 std::vector<DeletionNote> kept_topics(const ClusterImage& image);  // the oldest first
 Result<KeptMetadata> read_kept_metadata(const ClusterImage& image, const Uuid& id);
 
-// The markers that coordinators had for the topic while it was deleted: each producer's first.
-std::vector<TransactionMarker> noted_markers(const ClusterImage& image, const Uuid& id);
+// By the first leader epoch after an undelete: the markers that coordinators had for the topic while it was deleted, each producer's
+// first. A topic may be deleted again before its leaders have appended them.
+using Undeletions = std::map<LeaderEpoch, std::vector<TransactionMarker>>;
+Undeletions undeletions_of(const ClusterImage& image, const Uuid& id);
 bool has_noted_marker(const ClusterImage& image, const Uuid& id, ProducerId producer);
 
 // ---- for the controller

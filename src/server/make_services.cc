@@ -85,6 +85,7 @@ std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const No
   services->fetch_limits.max_wait = from_ms(options.integer("moldau.fetch.max.wait.ms"));
   services->fetch_limits.by_rack = !options.text("replica.selector.class").empty();
   services->unstable_api_versions = options.boolean("unstable.api.versions.enable");
+  services->transactional_id_expiration_ms = options.integer("transactional.id.expiration.ms");
   services->max_described_partitions =
       static_cast<int32_t>(options.integer("max.request.partition.size.limit"));
   if (parts.broker && options.boolean("telemetry.enable"))

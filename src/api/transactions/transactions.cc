@@ -11,6 +11,7 @@
 #include "api/services.h"
 #include "base/java_text.h"
 #include "metadata/topic_names.h"
+#include "mirror/topic_mark.h"
 #include "protocol/messages/add_offsets_to_txn.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/end_txn.h"
@@ -34,13 +35,23 @@ ProducerIdAndEpoch producer_in(const Message& message) {
 
 // A restore or a mirror's stop has fenced the producers of another cluster, whose transactional ids are unknown here. Flink repeats
 // the commits of the checkpoint that it resumes from. It accepts that they are fenced, but fails for ever if they are unknown.
-ErrorCode error_of_end(const ClusterImage& image, ErrorCode error) {
-  if (error != ErrorCode::kInvalidProducerIdMapping || image.feature_level(kMirrorFeature) == 0) return error;
-  image.topic_ids().for_each([&](const std::string& name, const Uuid& /*id*/) {
-    const ConfigValues* configs = image.configs(ConfigType::kTopic, name);
-    if (configs && configs->find(kMirrorKey)) error = ErrorCode::kProducerFenced;
-  });
+// They count as fenced until they would have expired.
+ErrorCode error_of_end(const Services& services, io::Lane& lane, ErrorCode error) {
+  if (error != ErrorCode::kInvalidProducerIdMapping) return error;
+  const WallMs oldest_ms = lane.clock().wall_ms() - services.transactional_id_expiration_ms;
+  mirror::for_each_topic(services.image(lane), "",
+                         [&](const TopicImage& /*topic*/, const mirror::TopicMark& mark) {
+                           if (mark.state == mirror::State::kStopped && mark.since_ms > oldest_ms)
+                             error = ErrorCode::kProducerFenced;
+                         });
   return error;
+}
+
+// A leader that has missed a deletion would abort a transaction whose marker is in the deleted topic's note.
+bool is_from_former_leader(const ClusterImage& image,
+                           const protocol::ListTransactionsRequest::IdleTransaction& idle) {
+  const auto* partition = image.partition({idle.topic_id, PartitionId(idle.partition_index)});
+  return idle.topic_id != Uuid() && (!partition || partition->leader_epoch.value > idle.leader_epoch);
 }
 
 // One AddPartitionsToTxn request, whose transactions may belong to different shards.
@@ -223,9 +234,8 @@ void handle_end_txn(Services& services, Call call) {
       lane, std::move(end),
       [&services, call = std::move(call)](const Result<ProducerIdAndEpoch>& next) mutable {
         if (!next)
-          return call.refuse_whole(
-              {fenced_as_known(error_of_end(services.image(call.lane()), next.error().code),
-                               call.version() >= kFirstWithProducerFenced)});
+          return call.refuse_whole({fenced_as_known(error_of_end(services, call.lane(), next.error().code),
+                                                    call.version() >= kFirstWithProducerFenced)});
         call.reply(
             protocol::EndTxnResponse{.producer_id = next->id.value, .producer_epoch = next->epoch.value});
       });
@@ -286,13 +296,17 @@ void handle_list_transactions(Services& services, Call call) {
   if (!request->idle_transactions.empty() &&
       !require(services, call, AclOperation::kClusterAction, ResourceType::kCluster, kClusterResource))
     return;
+  auto idle = request->idle_transactions;
   ports::Kept<protocol::ListTransactionsRequest> kept{std::move(*request), call.take_frame(), {}};
   io::Lane& lane = call.lane();
   services.broker->transactions.list(
       lane, std::move(kept),
-      [&services,
+      [&services, idle = std::move(idle),
        call = std::move(call)](Result<ports::Kept<protocol::ListTransactionsResponse>> response) mutable {
         if (!response) return call.refuse_whole(response.error());
+        const ClusterImage& image = services.image(call.lane());
+        if (std::ranges::any_of(idle, [&](const auto& each) { return is_from_former_leader(image, each); }))
+          return call.refuse_whole({ErrorCode::kFencedLeaderEpoch});
         const Access access(services, call);
         std::erase_if(response->message.transaction_states, [&](const auto& state) {
           return !access.allows_quietly(AclOperation::kDescribe, ResourceType::kTransactionalId,

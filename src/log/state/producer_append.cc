@@ -125,6 +125,8 @@ Status ProducerAppend::check_sequence(const Pending& p, const BatchHeader& batch
   }
   if (!p.existed && entry.epoch == kNoProducerEpoch)
     return {};  // unknown, or expired: any sequence (KIP-360)
+  if (rules_.may_skip_sequences && (batch.producer_epoch() != entry.epoch || first > entry.last_sequence()))
+    return {};
   if (batch.producer_epoch() != entry.epoch) {
     if (first != 0)
       return out_of_order("but epoch " + std::to_string(batch.producer_epoch().value) +

@@ -149,6 +149,7 @@ class ProducerAppend {
     AppendOrigin origin = AppendOrigin::kClient;
     VerificationGuard guard = kNoVerificationGuard;
     int16_t transaction_version = 0;
+    bool may_skip_sequences = false;
     bool verify_transactions = true;
   };
   ProducerAppend(ProducerState& state, const Rules& rules) : state_(state), rules_(rules) {}

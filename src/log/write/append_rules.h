@@ -7,7 +7,8 @@
 namespace moldau {
 
 inline ProducerAppend::Rules producer_rules(const AppendOptions& how, const LogOptions& options) {
-  return {how.origin, how.guard, how.transaction_version, options.transaction_partition_verification};
+  return {how.origin, how.guard, how.transaction_version, how.may_skip_sequences,
+          options.transaction_partition_verification};
 }
 
 // `log` is asked for its name only after a refusal, because that allocates.

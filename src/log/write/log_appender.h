@@ -23,6 +23,7 @@ struct AppendOptions {
   int16_t transaction_version =
       0;  // of an end-transaction marker (KIP-1228): 2 and above checks epochs strictly
   OpenFiles open_files = OpenFiles::kOnLane;
+  bool may_skip_sequences = false;  // the producer's batches in between went to another log
 };
 
 struct AppendResult {

@@ -6,7 +6,7 @@
 
 #include "base/planted_bug.h"
 #include "metadata/backup/topic_restore.h"
-#include "metadata/marker_rounds.h"
+#include "metadata/deleted_topics.h"
 #include "metadata/peers.h"
 
 namespace moldau {
@@ -60,10 +60,6 @@ bool owes_sync(const Partition& partition) {
          partition.log().synced_end() < partition.log().log_end();
 }
 
-void end_noted_transactions(Partition& partition, const MarkerRounds& rounds) {
-  for (const auto& [before, markers] : rounds) partition.appender().end_earlier_transactions(markers, before);
-}
-
 }  // namespace
 
 // What the metadata gives this broker to do for a partition.
@@ -77,8 +73,8 @@ struct ReplicaRoles::Role {
   bool in_sync = false;  // in the ISR of a leader
   ConflictStanding standing = ConflictStanding::kUnsupported;
   std::vector<BrokerId> given_up = {};
-  bool clean_member = false;        // of the ISR or the ELR
-  MarkerRounds noted_markers = {};  // for the leader of an undeleted topic
+  bool clean_member = false;     // of the ISR or the ELR
+  Undeletions undeletions = {};  // for the leader
 };
 
 struct ReplicaRoles::Taken {
@@ -112,7 +108,7 @@ ReplicaRoles::Role ReplicaRoles::role_of(const TopicPartition& id) {
   if (role.leader == p_.self) {
     role.given_up = broker_ids(partition.may_truncate);
     role.term.offline = replicas_that_cannot_join(image, partition);
-    role.noted_markers = marker_rounds(image, id.topic_id);
+    role.undeletions = undeletions_of(image, id.topic_id);
     return role;
   }
   role.awaits_election = !partition.has_leader();
@@ -198,7 +194,8 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     defence.set_given_up(std::move(role.given_up));
     if (taken.leads) {
       partition->lead(role.term, high_watermark);
-      end_noted_transactions(*partition, role.noted_markers);
+      for (const auto& [first, markers] : role.undeletions)
+        partition->appender().on_undeleted(first, markers);
     } else {
       taken.new_epoch = partition->follow(role.term.epoch, role.leader, high_watermark);
     }

@@ -291,7 +291,8 @@ std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendC
                           .now_ms = host_.stamp_ms(),
                           .guard = call.guard,
                           .transaction_version = call.transaction_version,
-                          .open_files = open_files};
+                          .open_files = open_files,
+                          .may_skip_sequences = may_return_from_namesake(batches)};
   Result<AppendResult> appended =
       is_seal_due(owner_) ? append_due_seal(owner_, role_, batches, how) : AppendResult{};
   if (appended && !appended->needs_open) {
@@ -327,6 +328,17 @@ bool PartitionAppender::may_follow_missing(const SequencedBatch& batch) const {
   const ProducerEntry* known = log().producers().find(batch.producer.id);
   const ProducerBatch* last = known ? known->last_batch() : nullptr;
   return last && last->last_offset < epoch_start_ && !refusals_.has_refused(batch.producer);
+}
+
+// While this topic was deleted, the producer may have written to another one with its name. As for an unknown producer, the batch must
+// have been refused once, so that it is the oldest.
+bool PartitionAppender::may_return_from_namesake(Bytes batches) const {
+  if (undeleted_in_ == kNoLeaderEpoch) return false;
+  const auto batch = SequencedBatch::of(batches);
+  const ProducerEntry* known = batch ? log().producers().find(batch->producer.id) : nullptr;
+  const ProducerBatch* last = known ? known->last_batch() : nullptr;
+  return last && log().leader_epochs().epoch_for_offset(last->last_offset) < undeleted_in_ &&
+         !may_follow_missing(*batch);
 }
 
 void PartitionAppender::note_appended(Bytes batch) {
@@ -393,15 +405,15 @@ Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGua
 }
 
 // Also below the min ISR: once there is one, the producer could add to a transaction that has ended long ago.
-void PartitionAppender::end_earlier_transactions(std::span<const TransactionMarker> markers,
-                                                 LeaderEpoch before) {
+void PartitionAppender::on_undeleted(LeaderEpoch first, std::span<const TransactionMarker> markers) {
+  undeleted_in_ = std::max(undeleted_in_, first);
   for (const TransactionMarker& marker : markers) {
     if (!role_.accepts_records() || !owner_.available() || checkpoint_.holds_appends() ||
         log().pending_open())
       return;
     const ProducerEntry* entry = log().producers().find(marker.producer.id);
     if (!entry || !entry->in_transaction() ||
-        log().leader_epochs().epoch_for_offset(entry->transaction_start) >= before)
+        log().leader_epochs().epoch_for_offset(entry->transaction_start) >= first)
       continue;
     std::string batch = build_marker_batch(marker, host_.stamp_ms());
     const auto appended = log().append_as_leader({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},

@@ -50,8 +50,8 @@ class PartitionAppender {
   // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, and the log's.
   Result<Offset> append_own(MutableBytes batch, VerificationGuard guard = kNoVerificationGuard,
                             int16_t transaction_version = 0);
-  // Appends those markers whose producers have a transaction open since a leader epoch below `before`.
-  void end_earlier_transactions(std::span<const TransactionMarker> markers, LeaderEpoch before);
+  // The topic was undeleted in the leader epoch `first`. Appends those markers whose producers have a transaction open since before.
+  void on_undeleted(LeaderEpoch first, std::span<const TransactionMarker> markers);
 
   bool has_room_for(const AppendCall& call) const { return appends_.has_room_for(call); }
   // Counts a request, and remembers its batch if it was refused. append() calls this itself.
@@ -85,6 +85,7 @@ class PartitionAppender {
   std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);
   bool may_overtake(const AppendCall& call) const;
   bool may_follow_missing(const SequencedBatch& batch) const;
+  bool may_return_from_namesake(Bytes batches) const;
   void note_appended(Bytes batch);
   bool awaits_producer_state();
   void note_refusal(const AppendCall& call, ErrorCode error);
@@ -99,6 +100,7 @@ class PartitionAppender {
   const PartitionCheckpoint& checkpoint_;
   metrics::ProduceTraffic traffic_;
   Offset epoch_start_{0};
+  LeaderEpoch undeleted_in_ = kNoLeaderEpoch;
   AppendQueue appends_{host_.lane, host_.queued_append_bytes};
   ProducerRefusals refusals_;
   ProducerRefusals retriable_refusals_;  // also those from before this leader epoch

@@ -3,6 +3,7 @@ import json
 
 from clients.debezium import Database, Worker
 from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, kill_and_restart, slow_down_and_recover
+from compat.recovery.undoing import Store, destroy_after_a_point
 from harness.cluster import Cluster
 from harness.topics import knows
 from harness.waiting import wait_until
@@ -80,3 +81,25 @@ def test_debezium_on_connect_survives_kills(context):
     output.wait_for(len(shop.events), task_has_not_failed)
     assert_same_by_key(map(event, output.confirmed(cluster)), shop.events)
     assert [(task["state"], task["worker_id"]) for task in workers[0].status()["tasks"]] == [("RUNNING", f"127.0.0.1:{workers[0].port}")]
+
+
+def test_debezium_continues_in_a_restored_cluster(context):
+    cluster, store = Cluster(context, ["moldau"] * 3, controller=None, properties=PROPERTIES).start(), Store(context)
+    database = context.close_at_end(Database(context.folder))
+    shop = Shop(database)
+    worker = Worker(context.folder, cluster, replicas=3)
+    worker.add_connector(database, CONNECTOR)
+    wait_until(lambda: all(knows(broker, TOPIC) for broker in cluster.brokers.values()), PATIENCE_S, worker.status)
+    output = context.close_at_end(Reader(cluster, TOPIC))
+    output.wait_for(SNAPSHOT_ROWS)
+    changes = context.close_at_end(Steady(shop.step, 10))
+    output.wait_for(SNAPSHOT_ROWS + STEPS_PER_COLUMN * ROWS_PER_STEP, changes.check)
+    point = destroy_after_a_point(cluster, store, worker.process)
+
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties=PROPERTIES, formatted=False, prefix="restored").start()
+    store.call(cluster, "restore", f"--at {point}")
+    changes.finish()
+    output = context.close_at_end(Reader(cluster, TOPIC))
+    Worker(context.folder, cluster, replicas=3, name="restored-worker")
+    output.wait_for(len(shop.events))
+    assert_same_by_key(map(event, output.confirmed(cluster)), shop.events)

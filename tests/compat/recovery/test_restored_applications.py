@@ -2,9 +2,10 @@
 import itertools
 
 import pytest
-from compat.recovery.undoing import Store, three_nodes, wait_for_points
+from compat.pipelines.pipeline import Steady
+from compat.recovery.undoing import Store, atomic_points, node, three_nodes, wait_for_points
 from compat.transactions.counting import KEYS, CountingRun
-from compat.transactions.transactional import PARTITIONS, values
+from compat.transactions.transactional import PARTITIONS, transactional, values
 from harness import rdkafka
 from harness.cluster import kill_together
 from harness.waiting import wait_until
@@ -22,7 +23,7 @@ def test_kafka_streams_counts_exactly_once_after_a_restore(context):
     run.catch_up()
     cluster.brokers[2].start()
     wait_for_points(backup, 3)
-    point = [line.split()[1].rstrip(":") for line in backup.output().splitlines() if line.endswith("; atomic")][-1]
+    point = atomic_points(backup)[-1]
     run.feeder.stop()
     kill_together(*cluster.brokers.values())
     for process in application, backup:
@@ -42,3 +43,42 @@ def test_kafka_streams_counts_exactly_once_after_a_restore(context):
         return sorted(itertools.chain.from_iterable(values(restored, partition) for partition in range(PARTITIONS)))
     wait_until(lambda: len(output()) >= len(expected), 240, "all counts")
     assert output() == expected
+
+
+def test_no_transaction_is_torn_at_100_points_while_brokers_are_killed(context):
+    cluster, store = three_nodes(context), Store(context)
+    rdkafka.create(cluster, "out", PARTITIONS, replicas=3)
+    producers = [transactional(cluster, f"writer-{n}") for n in range(3)]
+
+    def write(producer, name):
+        producer.begin_transaction()
+        for partition in range(PARTITIONS):
+            producer.produce("out", name, partition=partition)
+        try:
+            producer.commit_transaction(-1)
+        except rdkafka.library().KafkaException as failure:
+            assert failure.args[0].txn_requires_abort(), failure
+            producer.abort_transaction(-1)
+    writers = [context.close_at_end(Steady(lambda step, n=n: write(producers[n], f"{n}-{step}"), 200)) for n in range(3)]
+    backup = store.start(cluster, "--interval", "1")
+    for broker in itertools.cycle(cluster.brokers.values()):
+        if len(atomic_points(backup)) >= 100:
+            break
+        broker.kill9()
+        wait_for_points(backup, 3)
+        broker.start()
+        cluster.in_sync("out", 3)
+        wait_for_points(backup, 7)
+    for writer in writers:
+        writer.finish()
+    backup.kill9()
+    kill_together(*cluster.brokers.values())
+
+    target, sizes = node(context, folder="target"), set()
+    for number, point in enumerate(atomic_points(backup)):
+        store.call(target, "restore", f"--at {point} --topic out --as out-{number}")
+        first, *others = (sorted(values(target, partition, topic=f"out-{number}")) for partition in range(PARTITIONS))
+        assert others == [first] * len(others), point
+        sizes.add(len(first))
+    print(f"  {len(atomic_points(backup))} of {backup.output().count('point 2')} points are atomic; up to {max(sizes)} transactions")
+    assert len(sizes) > 50

@@ -67,6 +67,24 @@ def test_undelete_replaces_a_new_topic_only_on_request(context):
     assert receive(broker, "orders")[0] == "0 precious"
 
 
+def test_an_idempotent_producer_continues_after_a_replacement(context):
+    broker, errors = node(context), []
+    moldau(broker, "topic", "create", "orders")
+    producer = rdkafka.producer(broker, enable_idempotence=True, log_level=0)
+
+    def write(value):
+        producer.produce("orders", value, on_delivery=lambda error, _: errors.append(error))
+        assert producer.flush(30) == 0 and not any(errors), errors
+    write("before")
+    moldau(broker, "topic", "delete", "orders")
+    moldau(broker, "topic", "create", "orders")
+    write("between")
+    moldau(broker, "topic", "undelete", "orders", "--replace")
+    write("after")
+    write("later")
+    assert receive(broker, "orders") == ["0 before", "1 after", "2 later"]
+
+
 def test_records_of_a_replaced_topic_are_placed_by_their_keys(context):
     broker, lines = node(context), "".join(f"{n}:value\n" for n in range(20)).encode()
     moldau(broker, "topic", "create", "orders", "--partitions", 3)

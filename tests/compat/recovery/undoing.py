@@ -3,7 +3,7 @@ from compat.mirror.mirroring import without_epochs
 from compat.transactions.transactional import PROPERTIES
 from harness.broker import MOLDAU
 from harness.cases import Context
-from harness.cluster import Cluster
+from harness.cluster import Cluster, kill_together
 from harness.commands import moldau, moldau_json
 from harness.processes import Process, run
 from harness.waiting import wait_until
@@ -76,6 +76,20 @@ class Store:
 
     def objects(self, folder):
         return sorted(path for path in (self.path / "backup" / folder).rglob("*") if path.is_file())
+
+
+def atomic_points(process):
+    return [line.split()[1].rstrip(":") for line in process.output().splitlines() if line.endswith("; atomic")]
+
+
+def destroy_after_a_point(cluster, store, *processes):
+    """Takes points while the load goes on, and kills everything. Returns the time of the last atomic one."""
+    backup = store.start(cluster, "--interval", "1")
+    wait_until(lambda: len(atomic_points(backup)) >= 3, 90, backup.output)
+    kill_together(*cluster.brokers.values())
+    for process in backup, *processes:
+        process.kill9()
+    return atomic_points(backup)[-1]
 
 
 def wait_for_points(process, more, within=90):

@@ -119,7 +119,7 @@ void HangingTransactions::ask(BrokerId broker) {
   for (const Open& open : round_->idle)
     request.message.idle_transactions.push_back(
         {open.abort.producer.id.value, request.arena.keep(image_->topic(open.partition.topic_id)->name),
-         open.partition.partition.value});
+         open.partition.partition.value, open.partition.topic_id, open.leader_epoch.value});
   const ChannelParts& channel = p_.channel;
   auto done = lifetime_.guard([this](const auto& reply) { on_response(reply ? &reply->message : nullptr); });
   if (broker == channel.self) return p_.local.list(channel.lane, std::move(request), std::move(done));
