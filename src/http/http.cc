@@ -86,6 +86,34 @@ Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uin
       request.version() >= kVersion && lower_case(request[beast::field::expect]) == "100-continue"};
 }
 
+struct ChunkedBody::Beast : beast::request_parser<beast::buffer_body> {};
+
+ChunkedBody::ChunkedBody() : parser_(std::make_unique<Beast>()) {
+  constexpr std::string_view kHead = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  parser_->body_limit(boost::none);
+  boost::system::error_code error;
+  parser_->put(Input(kHead.data(), kHead.size()), error);
+}
+
+ChunkedBody::~ChunkedBody() = default;
+
+Result<bool> ChunkedBody::take(std::string& text, std::string& body) {
+  body.resize(body.size() + text.size());
+  auto& space = parser_->get().body();
+  space.data = body.data() + body.size() - text.size();
+  space.size = text.size();
+  boost::system::error_code error;
+  size_t used = 0;
+  while (!error && !parser_->is_done() &&
+         text.size() - used >= kLastChunk.size())  // Beast 1.81 asserts the last
+    used += parser_->put(Input(text.data() + used, text.size() - used), error);
+  body.resize(body.size() - space.size);
+  text.erase(0, used);
+  if (error && error != beast::error::need_more)
+    return invalid_request("The chunks of the body are malformed.");
+  return parser_->is_done();
+}
+
 std::string format_response_head(const Response& response, bool keep_alive) {
   beast::fields fields;
   if (response.status != 204 && response.status != 304)

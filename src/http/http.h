@@ -43,6 +43,20 @@ inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 // The request at the front of `text`. Nothing: more text is needed. INVALID_REQUEST: malformed, or longer than `max_size`.
 Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size);
 
+// Parses a request's body that comes in chunks.
+class ChunkedBody {
+ public:
+  ChunkedBody();
+  ~ChunkedBody();
+
+  // Moves what it can from the front of `text` to the end of `body`. True: the body is complete. INVALID_REQUEST: it is malformed.
+  Result<bool> take(std::string& text, std::string& body);
+
+ private:
+  struct Beast;
+  std::unique_ptr<Beast> parser_;
+};
+
 // The status line and the headers, up to the body. A response with 405 allows GET and HEAD, unless it has an Allow header.
 std::string format_response_head(const Response& response, bool keep_alive);
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 
 namespace moldau::http {
@@ -40,8 +41,11 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   void dispatch(Request request);
   void handle_monitoring_request(Request request);
   void begin_application_request(Request request);
-  std::optional<Response> check_body_size(const RequestHead& head) const;
+  std::optional<Response> reserve_body(uint64_t size);
+  void refuse(const RequestHead& head, Response refusal);
   bool take_body();
+  bool take_chunks();
+  void hand_over();
   void release_body();
   void end_application_request();
   void answer(Response answer, bool keep, bool with_body);
@@ -55,8 +59,9 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   std::unique_ptr<io::Socket> socket_;
   io::Timer timer_;
   std::string in_, head_, body_;
-  std::optional<Request> receiving_;  // its body is incomplete
-  size_t reserved_bytes_ = 0;         // of buffered_bytes_
+  std::optional<Request> receiving_;   // its body is incomplete
+  std::optional<ChunkedBody> chunks_;  // of that request
+  size_t reserved_bytes_ = 0;          // of buffered_bytes_
   uint64_t to_discard_ = 0;
   bool in_application_ = false;  // counted in application_requests_
   size_t sent_ = 0;
@@ -108,7 +113,7 @@ void Server::Connection::read() {
 }
 
 bool Server::Connection::take_input() {
-  if (receiving_) return take_body();
+  if (receiving_) return chunks_ ? take_chunks() : take_body();
   if (to_discard_ == 0) return !in_.empty() && take_request();
   to_discard_ -= std::min<uint64_t>(to_discard_, in_.size());
   in_.clear();
@@ -153,33 +158,39 @@ void Server::Connection::handle_monitoring_request(Request request) {
 
 void Server::Connection::begin_application_request(Request request) {
   auto refused = handler_->check(request);
-  if (!refused) refused = check_body_size(request.head);
-  if (refused) {
-    const bool keep =
-        request.head.keep_alive && !request.head.has_body && !request.head.header("transfer-encoding");
-    const uint64_t limit = kMaxDiscardedBodies * options_.max_body_bytes;
-    to_discard_ = std::min(request.head.body_size.value_or(limit), limit);
-    return answer(std::move(*refused), keep, request.head.method != "HEAD");
-  }
-  const size_t size = *request.head.body_size;
-  reserved_bytes_ = size > options_.small_body_bytes ? size : 0;
-  server_.buffered_bytes_ += reserved_bytes_;
+  const auto encoding = request.head.header("transfer-encoding");
+  if (!refused && encoding && (request.head.body_size || lower_case(*encoding) != "chunked"))
+    refused = handler_->refusal(400, "The only Transfer-Encoding that is supported is chunked.");
+  const size_t size = request.head.body_size.value_or(0);
+  if (!refused) refused = reserve_body(size);
+  if (refused) return refuse(request.head, std::move(*refused));
+  if (encoding) chunks_.emplace();
   request.body.reserve(size);
   receiving_ = std::move(request);
   server_.connections_.splice(server_.connections_.end(), server_.connections_, place);
   restart_timer(options_.body_timeout);
-  if (receiving_->head.expects_continue && in_.size() < size) send(std::string(kContinue), {});
+  if (receiving_->head.expects_continue && (chunks_ ? in_.empty() : in_.size() < size))
+    send(std::string(kContinue), {});
 }
 
-std::optional<Response> Server::Connection::check_body_size(const RequestHead& head) const {
-  if (head.header("transfer-encoding"))
-    return handler_->refusal(400, "Send the body with Content-Length, and without Transfer-Encoding.");
-  if (*head.body_size > options_.max_body_bytes)
+void Server::Connection::refuse(const RequestHead& head, Response refusal) {
+  const bool keep = head.keep_alive && !head.has_body && !head.header("transfer-encoding");
+  const uint64_t limit = kMaxDiscardedBodies * options_.max_body_bytes;
+  to_discard_ = std::min(head.body_size.value_or(limit), limit);
+  answer(std::move(refusal), keep, head.method != "HEAD");
+}
+
+// Replaces the connection's reservation. After a refusal it has none.
+std::optional<Response> Server::Connection::reserve_body(uint64_t size) {
+  release_body();
+  if (size > options_.max_body_bytes)
     return handler_->refusal(413, fmt::format("The body is larger than {} MiB.",
                                               static_cast<double>(options_.max_body_bytes) / (1 << 20)));
-  if (*head.body_size > options_.small_body_bytes &&
-      server_.buffered_bytes_ + *head.body_size > options_.max_buffered_bytes)
+  if (size <= options_.small_body_bytes) return std::nullopt;
+  if (server_.buffered_bytes_ + size > options_.max_buffered_bytes)
     return handler_->refusal(429, "The node is handling too many large requests. Try again.");
+  reserved_bytes_ = size;
+  server_.buffered_bytes_ += size;
   return std::nullopt;
 }
 
@@ -189,22 +200,42 @@ bool Server::Connection::take_body() {
   receiving_->body.append(in_, 0, taken);
   in_.erase(0, taken);
   if (receiving_->body.size() < size) return false;
+  hand_over();
+  return true;
+}
 
+bool Server::Connection::take_chunks() {
+  const Result<bool> is_whole = chunks_->take(in_, receiving_->body);
+  std::optional<Response> refused = reserve_body(receiving_->body.size());
+  if (!is_whole) refused = handler_->refusal(400, is_whole.error().message);
+  if (!refused && !*is_whole) {
+    if (in_.size() <= options_.max_head_bytes) return false;
+    refused = handler_->refusal(400, "The head of a chunk, or the trailer, is too long.");
+  }
+  chunks_.reset();
+  if (!refused) {
+    hand_over();
+    return true;
+  }
+  release_body();
+  const Request request = *std::exchange(receiving_, std::nullopt);
+  refuse(request.head, std::move(*refused));
+  return true;
+}
+
+void Server::Connection::hand_over() {
   Request request = *std::exchange(receiving_, std::nullopt);
   auto respond = [self = shared_from_this(), keep = request.head.keep_alive,
                   with_body = request.head.method != "HEAD"](Response response) {
     self->release_body();
     if (self->socket_) self->answer(std::move(response), keep, with_body);
   };
-  if (server_.application_requests_ >= options_.max_connections - options_.max_connections / 4) {
-    respond(handler_->refusal(429, "The node is handling too many requests. Try again."));
-    return true;
-  }
+  if (server_.application_requests_ >= options_.max_connections - options_.max_connections / 4)
+    return respond(handler_->refusal(429, "The node is handling too many requests. Try again."));
   busy_ = in_application_ = true;
   ++server_.application_requests_;
   restart_timer(options_.idle_timeout);
   handler_->handle(std::move(request), std::move(respond));
-  return true;
 }
 
 void Server::Connection::release_body() {

@@ -244,12 +244,18 @@ TEST_F(HttpServerTest, RefusesBeforeTheBodyAndNeverReadsItAsARequest) {
   EXPECT_TRUE(ended_);
 }
 
-TEST_F(HttpServerTest, RefusesLargeAndChunkedBodies) {
+TEST_F(HttpServerTest, RefusesLargeBodiesAndBrokenChunks) {
   EXPECT_TRUE(answer(post_head("/app", kDefaults.max_body_bytes + 1)).starts_with("HTTP/1.1 413"));
   world_.run_for(6s);
   EXPECT_TRUE(ended_);
   connect();
-  EXPECT_TRUE(answer("POST /app HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n").starts_with("HTTP/1.1 400"));
+  EXPECT_TRUE(answer("POST /app HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;a=b\r\nx\r\n0\r\n\r\n")
+                  .starts_with("HTTP/1.1 200"));
+  EXPECT_TRUE(answer("POST /app HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nnone\r\n\r\n")
+                  .starts_with("HTTP/1.1 400"));
+  connect();
+  EXPECT_TRUE(
+      answer("POST /app HTTP/1.1\r\nTransfer-Encoding: gzip, chunked\r\n\r\n").starts_with("HTTP/1.1 400"));
 }
 
 TEST_F(HttpServerTest, LargeBodiesShareALimitUntilTheirDeadline) {
