@@ -1,5 +1,8 @@
 #include "base/utf8.h"
 
+#include "base/bytes.h"
+#include "base/endian.h"
+
 namespace moldau {
 
 std::optional<char32_t> take_code_point(std::string_view& text) {
@@ -25,8 +28,11 @@ std::optional<char32_t> take_code_point(std::string_view& text) {
 }
 
 bool is_utf8(std::string_view text) {
+  constexpr uint64_t kHighBits = 0x8080808080808080;
   while (!text.empty()) {
-    if (static_cast<unsigned char>(text.front()) < 0x80)
+    if (text.size() >= sizeof kHighBits && (load_be<uint64_t>(as_bytes(text).data()) & kHighBits) == 0)
+      text.remove_prefix(sizeof kHighBits);
+    else if (static_cast<unsigned char>(text.front()) < 0x80)
       text.remove_prefix(1);
     else if (!take_code_point(text))
       return false;

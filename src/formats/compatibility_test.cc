@@ -48,12 +48,9 @@ TEST(SchemaCompatibility, AnAvroFindingNamesThePathThroughUnionsAndArrays) {
 }
 
 TEST(SchemaCompatibility, AnAllowedChangeThatAltersValuesIsAWarning) {
-  EXPECT_HAS(findings_on(kAvro, R"({"type":"bytes","logicalType":"decimal","precision":9,"scale":2})",
-                         R"({"type":"bytes","logicalType":"decimal","precision":9,"scale":3})"),
-             "warning: the old schema writes a decimal of scale 2");
   EXPECT_HAS(findings_on(kAvro, R"({"type":"long","logicalType":"timestamp-millis"})",
-                         R"({"type":"long","logicalType":"timestamp-micros"})"),
-             "takes it for timestamp-micros");
+                         R"({"type":"long","logicalType":"local-timestamp-millis"})"),
+             "warning: the old schema writes timestamp-millis");
   EXPECT_HAS(findings_on(kAvro, R"({"type":"bytes","logicalType":"decimal","precision":9})", R"("bytes")"),
              "takes it for bytes");
   EXPECT_HAS(findings_on(kAvro, R"("long")", R"("float")"),

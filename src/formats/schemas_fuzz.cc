@@ -1,7 +1,10 @@
 // Any schema and any input give an error or a result, as one line of UTF-8. Avro and JSON results survive a round trip.
+// What a broker's check accepts can be decoded.
 // An input is a byte for the schema's type, the schema, a zero byte, and data that is both decoded and encoded.
 // The data is also compared with the schema, as its next version.
 // `schemas_fuzz --write-seeds FOLDER` writes valid inputs.
+#include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <fstream>
 
@@ -10,6 +13,7 @@
 #include "formats/codec/json_text.h"
 #include "formats/compatibility.h"
 #include "formats/compile.h"
+#include "formats/protobuf/forms.h"
 
 using namespace moldau;
 using namespace moldau::registry;
@@ -39,6 +43,10 @@ message M{google.protobuf.Any a=1;google.protobuf.Value v=2;map<int32,M> m=3;rep
      R"({"a":{"@type":"type.googleapis.com/M","r":[1]},"v":{"k":[null,1,"x"]},"m":{"1":{}}})"},
     {SchemaType::kProtobuf, "message M{enum E{A=1;}required E e=1;oneof o{M m=2;bytes b=3;}}",
      R"({"e":"A","m":{"e":1,"b":"AA=="}})"},
+    {SchemaType::kProtobuf,
+     R"(syntax="proto3";message M{option (confluent.message_meta)={params:[{key:"a",value:"b"}]};
+string s=1[(confluent.field_meta).tags="PII",debug_redact=true];reserved 4 to max;}service S{rpc R(stream M)returns(M);})",
+     R"({"s":"x"})"},
     {SchemaType::kJson,
      R"({"$id":"a/b","properties":{"a":{"items":{"$ref":"../a/b#/$defs/d"},"uniqueItems":true}},"required":["a"],
 "patternProperties":{"^b":{"$ref":"#"}},"$defs":{"d":{"anyOf":[{"enum":[1]},{"pattern":"x+","multipleOf":0.5}]}}})",
@@ -56,7 +64,16 @@ bool may_reject_decoded_avro(const std::string& error) {
 }
 
 void check_payload(const Codec& codec, SchemaType type, std::string_view payload) {
+  WorkBudget work(1'000'000);
+  const Status checked = codec.check({as_bytes(payload)}, work);
+  if (!checked) check_line(checked.error().message);
+  (void)codec.check({as_bytes(payload), as_bytes(payload.substr(0, 2))}, work);
+  (void)codec.record_name({as_bytes(payload)});
   const auto text = codec.decode(as_bytes(payload));
+  // Decoding has lower limits, and knows no groups.
+  if (checked && !text)
+    ASSERT(std::ranges::any_of(std::array{"too much work", "levels deep", "exceeds", "group", "decimal"},
+                               [&](const char* limit) { return text.error().message.contains(limit); }));
   check_line(text ? text->data + text->note : text.error().message);
   if (!text) return;
   ASSERT(read_json(text->data).has_value());
@@ -65,6 +82,14 @@ void check_payload(const Codec& codec, SchemaType type, std::string_view payload
   if (type == SchemaType::kAvro) ASSERT(again || may_reject_decoded_avro(again.error().message));
   if (again && type != SchemaType::kProtobuf)
     ASSERT(codec.decode(as_bytes(again->data)).value().data == text->data);
+}
+
+void check_forms(SchemaSource source) {
+  const auto descriptor = proto::as_descriptor(source);
+  if (!descriptor) return;
+  source.root.text = *descriptor;
+  const auto rough = proto::rough_form(source.root.text);
+  ASSERT(rough.value_or("") == proto::rough_form(proto::form_to_store(source)).value_or(""));
 }
 
 void check_comparison(const SchemaSource& older, const SchemaSource& newer) {
@@ -95,7 +120,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const size_t end = input.find('\0', 1);
   if (end == input.npos) return 0;
   const auto type = static_cast<SchemaType>(data[0] % 3);
-  const SchemaSource source{type, {"", std::string(input.substr(1, end - 1))}};
+  const SchemaSource source{
+      .type = type, .root = {"", std::string(input.substr(1, end - 1))}, .keeps_patterns = true};
+  if (type == SchemaType::kProtobuf) check_forms(source);
   check_comparison(source, {type, {"", std::string(input.substr(end + 1))}});
   const auto codec = compile_schema(source);
   if (!codec) {

@@ -18,7 +18,7 @@ using Text = boost::json::string_view;
 using Code = boost::json::error_code;
 
 // Builds a value as Boost's own parser does, with two exceptions. Doubles are rounded correctly: Boost 1.81 can miss their last
-// digit. The first value of a repeated key counts.
+// digit. The first value of a repeated key can count.
 struct ValueBuilder {
   static constexpr size_t max_object_size = Object::max_size(), max_array_size = Array::max_size();
   static constexpr size_t max_key_size = boost::json::string::max_size(), max_string_size = max_key_size;
@@ -29,8 +29,10 @@ struct ValueBuilder {
   bool on_object_end(size_t size, Code&) {
     if (!builds) return true;
     Object object(size);
-    for (size_t left = size; left > 0; --left)  // emplace() keeps the first value of a key
-      object.emplace(keys[keys.size() - left], std::move(values[values.size() - left]));
+    for (size_t left = size; left > 0; --left) {
+      const auto [member, is_new] = object.emplace(keys[keys.size() - left], nullptr);
+      if (is_new || last_counts) member->value() = std::move(values[values.size() - left]);
+    }
     keys.resize(keys.size() - size);
     values.resize(values.size() - size);
     return push(std::move(object));
@@ -74,16 +76,19 @@ struct ValueBuilder {
   }
 
   bool builds = true;
+  bool last_counts = false;
   std::vector<Value> values;      // complete, but not in their array or object yet
   std::vector<std::string> keys;  // of the open objects
   std::string chars;              // the earlier parts of a key or string
 };
 
-Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds) {
+Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds, Leniency leniency = {}) {
   boost::json::parse_options options;
   options.max_depth = max_depth;
   options.allow_invalid_utf8 = true;
+  options.allow_comments = leniency.comments;
   boost::json::basic_parser<ValueBuilder> parser(options);
+  parser.handler().last_counts = leniency.last_counts;
   parser.handler().builds = builds;
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
@@ -94,8 +99,8 @@ Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds) {
 
 }  // namespace
 
-Result<Value> parse(std::string_view text, size_t max_depth) {
-  return run_parser(text, max_depth, true);
+Result<Value> parse(std::string_view text, size_t max_depth, Leniency leniency) {
+  return run_parser(text, max_depth, true, leniency);
 }
 
 Status check(std::string_view text) {

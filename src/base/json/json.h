@@ -21,10 +21,15 @@ using Array = boost::json::array;
 
 inline constexpr size_t kMaxDepth = 65;
 
-// One value, nested at most `max_depth` deep. Bytes of strings that are not UTF-8 are kept. Of two members with the same name, the
-// first counts. A number that no double can hold reads as NaN.
+struct Leniency {
+  bool comments = false;
+  bool last_counts = false;  // of two members with the same name; otherwise the first counts
+};
+
+// One value, nested at most `max_depth` deep. Bytes of strings that are not UTF-8 are kept. A number that no double can hold reads
+// as NaN.
 // Error: INVALID_REQUEST with the position.
-Result<Value> parse(std::string_view text, size_t max_depth = kMaxDepth);
+Result<Value> parse(std::string_view text, size_t max_depth = kMaxDepth, Leniency leniency = {});
 // The same without the value, which takes many times the memory of its text.
 Status check(std::string_view text);
 

@@ -11,8 +11,12 @@ std::string_view take_token(std::string_view& text) {
   if (text[0] == '"') {
     while (size < text.size() && text[size] != '"') size += text[size] == '\\' ? 2 : 1;
     ++size;
+  } else if (text.starts_with("//")) {
+    size = text.find('\n');
+  } else if (text.starts_with("/*")) {
+    size = std::min(text.find("*/", 2), text.size()) + 2;
   } else {
-    size = std::max(size, text.find_first_of(" \t\r\n,:[]{}\""));
+    size = std::max(size, text.find_first_of(" \t\r\n,:[]{}\"/"));
   }
   const std::string_view token = text.substr(0, size);
   text.remove_prefix(token.size());

@@ -4,7 +4,7 @@
 
 namespace moldau::json {
 
-// Removes a string, a word or one separator from a text that is not empty.
+// Removes a string, a word, a comment or one separator from a text that is not empty.
 std::string_view take_token(std::string_view& text);
 // Removes white space, and then a token or a whole object or array, which it returns. Empty if the text ends first.
 std::string_view take_value(std::string_view& text);

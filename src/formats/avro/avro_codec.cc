@@ -1,6 +1,7 @@
 #include "formats/avro/avro_codec.h"
 
 #include "formats/avro/byte_values.h"
+#include "formats/avro/checker.h"
 #include "formats/avro/decoder.h"
 #include "formats/avro/encoder.h"
 #include "formats/codec/json_text.h"
@@ -27,6 +28,14 @@ class AvroCodec final : public Codec {
     if (!is_raw()) return without_note(encode_value(*schema_->root, json_text));
     TRY_ASSIGN(const JsonDocument document, read_json_to_encode(json_text));
     return without_note(bytes_from_json(*schema_->root, document.value, JsonNumbers(document)));
+  }
+
+  Status check(const Payload& payload, WorkBudget& work) const override {
+    return is_raw() ? Status() : check_value(*schema_->root, payload.bytes, work);
+  }
+
+  std::string_view record_name(const Payload& /*payload*/) const override {
+    return schema_->root->kind == Kind::kRecord ? std::string_view(schema_->root->name) : "";
   }
 
  private:

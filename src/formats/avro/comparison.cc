@@ -45,6 +45,13 @@ bool changes_meaning(const Type& reader, const Type& writer) {
          reader.logical == Logical::kDecimal || writer.logical == Logical::kDecimal;
 }
 
+// Both schemas say what the number means, and they disagree. A local timestamp differs only in what it says of the time zone.
+bool changes_unit(const Type& reader, const Type& writer) {
+  const bool are_timestamps = reader.logical >= Logical::kTimestamp && writer.logical >= Logical::kTimestamp;
+  return reader.logical != Logical::kNone && writer.logical != Logical::kNone &&
+         (!are_timestamps || reader.scale != writer.scale);
+}
+
 // Large integers are rounded, and bytes that are not UTF-8 are replaced.
 bool is_lossy_promotion(Kind writer, Kind reader) {
   if (writer == Kind::kLong) return reader == Kind::kFloat || reader == Kind::kDouble;
@@ -157,9 +164,12 @@ class Comparison {
 
   // Resolution ignores logical types, so Java's verdict is "compatible" although 1.50 becomes 0.150.
   Findings compare_meanings(const Type& reader, const Type& writer) {
-    if (changes_meaning(reader, writer))
-      return walk_.warning("{writer} writes {}, and {reader} takes it for {}, so the value changes",
-                           describe_logical_type(writer), describe_logical_type(reader));
+    if (changes_meaning(reader, writer)) {
+      constexpr std::string_view kText =
+          "{writer} writes {}, and {reader} takes it for {}, so the value changes";
+      const std::string from = describe_logical_type(writer), to = describe_logical_type(reader);
+      return changes_unit(reader, writer) ? walk_.error(kText, from, to) : walk_.warning(kText, from, to);
+    }
     if (!is_lossy_promotion(writer.kind, reader.kind)) return {};
     return walk_.warning("{writer} writes {}, and not every such value fits into {} in {reader}", writer.name,
                          reader.name);

@@ -4,7 +4,8 @@
 
 namespace moldau::registry::avro {
 
-// Names are full, and attributes sorted. A type that one of `source.references` defines is written out where it is first used,
+// Names are full, attributes are sorted, and those that Avro's Java library drops are left out.
+// A type that one of `source.references` defines is written out where it is first used,
 // as Java's serializer sends it. Other unknown names stay as they are.
 Result<std::string> normal_form(const SchemaSource& source);
 

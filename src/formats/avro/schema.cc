@@ -134,7 +134,7 @@ class SchemaParser {
 
  private:
   Result<const Type*> parse_document(std::string_view text) {
-    TRY_ASSIGN(JsonDocument document, read_json(text, kMaxSchemaDepth));
+    TRY_ASSIGN(JsonDocument document, read_schema_json(text));
     names_in_document_.clear();
     return parse(schema_.documents.emplace_back(std::move(document.value)), "");
   }

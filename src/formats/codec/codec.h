@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,6 +50,8 @@ struct SchemaSource {
   bool message_indexes = true;
   // Protobuf only. Returns the codec of a message in an Any that the schema does not import, or null.
   std::function<std::shared_ptr<const Codec>(const std::string& full_name)> other_message = {};
+  // JSON Schema only. The codec compiles its patterns once, which costs memory.
+  bool keeps_patterns = false;
 };
 
 Status check_source_size(const SchemaSource& source);
@@ -59,6 +62,24 @@ struct Converted {
   std::string message = {};  // the full name of a decoded Protobuf message
 };
 
+struct Payload {
+  Bytes bytes;
+  std::optional<Bytes> indexes = {};  // Protobuf's message indexes, if a header has them in place of `bytes`
+};
+
+// What a series of checks may still do. One unit is about the work of checking one value of Avro.
+class WorkBudget {
+ public:
+  explicit WorkBudget(int64_t units) : left_(units) {}
+
+  bool spend(size_t units) { return (left_ -= static_cast<int64_t>(units)) >= 0; }
+  void add(int64_t units) { left_ += units; }
+  int64_t left() const { return left_; }  // negative: a check has failed for that reason
+
+ private:
+  int64_t left_;
+};
+
 // Immutable: several threads may use one codec. A payload is what follows the magic byte and the schema id.
 class Codec {
  public:
@@ -67,6 +88,11 @@ class Codec {
   // One line of JSON in valid UTF-8, without control characters.
   virtual Result<Converted> decode(Bytes payload) const = 0;
   virtual Result<Converted> encode(std::string_view json_text) const = 0;
+
+  // Whether the payload is a value of the schema, as a serializer writes it. It allocates little, so that a broker can call it.
+  virtual Status check(const Payload& payload, WorkBudget& work) const = 0;
+  // What Confluent's subject name strategies call the record. Empty: it has no name.
+  virtual std::string_view record_name(const Payload& payload) const = 0;
 };
 
 }  // namespace moldau::registry

@@ -13,6 +13,8 @@
 namespace moldau::registry {
 namespace {
 
+constexpr json::Leniency kOfSchemas{.comments = true, .last_counts = true};
+
 bool is_plain_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c >= ' ' && c < 0x7f && c != '\\'; });
 }
@@ -50,18 +52,26 @@ Result<JsonDocument> compact_json(std::string_view text) {
           static_cast<size_t>(std::ranges::count(token, '\\') + std::ranges::count(token, '"'))));
     if (first == '"')
       document.compact += with_fewest_escapes(token);
-    else if (!absl::ascii_isspace(first))
+    else if (!absl::ascii_isspace(first) && first != '/')
       document.compact += token;
   }
   TRY(check_value_size(document.compact.size()));
   return document;
 }
 
-Result<JsonDocument> read_json(std::string_view text, size_t max_depth) {
+Result<JsonDocument> read_json(std::string_view text, size_t max_depth, json::Leniency leniency) {
   if (!is_utf8(text)) return invalid_request("not JSON: the text is not UTF-8");
   TRY_ASSIGN(JsonDocument document, compact_json(text));
-  TRY_ASSIGN(document.value, json::parse(text, max_depth));
+  TRY_ASSIGN(document.value, json::parse(text, max_depth, leniency));
   return document;
+}
+
+Result<JsonDocument> read_schema_json(std::string_view text) {
+  return read_json(text, kMaxSchemaDepth, kOfSchemas);
+}
+
+Result<json::Value> parse_schema_json(std::string_view text) {
+  return json::parse(text, kMaxSchemaDepth, kOfSchemas);
 }
 
 Result<JsonDocument> read_json_to_encode(std::string_view text) {

@@ -20,7 +20,11 @@ struct JsonDocument {
 // Leaves `value` null, and does not check the structure.
 Result<JsonDocument> compact_json(std::string_view text);
 // Stricter than json::parse(): the text must be UTF-8.
-Result<JsonDocument> read_json(std::string_view text, size_t max_depth = json::kMaxDepth);
+Result<JsonDocument> read_json(std::string_view text, size_t max_depth = json::kMaxDepth,
+                               json::Leniency leniency = {});
+// As the clients' libraries read a schema. `compact` has no comments.
+Result<JsonDocument> read_schema_json(std::string_view text);
+Result<json::Value> parse_schema_json(std::string_view text);
 // Also rejects a repeated name in an object, because readers disagree on its value.
 Result<JsonDocument> read_json_to_encode(std::string_view text);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/quote.h"
+#include "formats/codec/payload_fault.h"
 
 namespace moldau::registry {
 namespace {
@@ -22,7 +23,10 @@ Traversal::Traversal(size_t input_bytes, size_t max_depth)
 
 Status Traversal::spend(size_t units) {
   if (aborted_) return std::unexpected(*aborted_);
-  if (units > budget_) return abort("the value takes too much work with this schema");
+  if (units > budget_) {
+    budget_ = 0;
+    return abort(kTooMuchWork);
+  }
   budget_ -= units;
   return {};
 }

@@ -1,5 +1,6 @@
 // Traversal: the current field of one pass over a value, and the work that the pass may still do (invariant C2).
 #pragma once
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +18,8 @@ class Traversal {
 
   // The budget grows with the input, so that a small record is always cheap.
   explicit Traversal(size_t input_bytes, size_t max_depth = kMaxValueDepth);
+  void limit_work(size_t units) { budget_ = std::min(budget_, units); }
+  size_t work_left() const { return budget_; }
 
   // Calls `visit` one level deeper.
   Status descend(Step step, const auto& visit) {

@@ -8,6 +8,7 @@
 
 #include "base/quote.h"
 #include "formats/codec/pair_walk.h"
+#include "formats/json/assertions.h"
 #include "formats/json/limits.h"
 #include "formats/json/schema_pair.h"
 #include "formats/json/validator.h"
@@ -25,10 +26,26 @@ struct KeywordGroup {
 };
 
 constexpr KeywordGroup kKeywordGroups[] = {
-    {kAllTypes, {"not"}},          {kAllTypes, {"if", "then", "else"}},
-    {kStrings, {"pattern"}},       {kArrays, {"contains", "minContains", "maxContains"}},
-    {kObjects, {"dependencies"}},  {kObjects, {"dependentRequired"}},
-    {kObjects, {"propertyNames"}}, {kObjects, {"dependentSchemas"}}};
+    {kAllTypes, {"if", "then", "else"}}, {kStrings, {"pattern"}}, {kObjects, {"propertyNames"}}};
+// Subschemas of these keywords can evaluate the items or properties of the same value.
+constexpr std::string_view kInPlaceKeywords[] = {
+    "$ref", "allOf", "anyOf", "contains", "dependencies", "dependentSchemas", "if", "oneOf"};
+
+bool has_parts(const Value& node) {
+  return std::ranges::any_of(kInPlaceKeywords,
+                             [&](std::string_view keyword) { return find(&node, keyword) != nullptr; });
+}
+
+// Without parts, "unevaluated" means the same as "additional".
+const Value* or_unevaluated(const Value* additional, const Value& node, std::string_view keyword) {
+  return additional || has_parts(node) ? additional : find(&node, keyword);
+}
+
+Items items_of(const Value& node) {
+  Items items(node);
+  items.rest = or_unevaluated(items.rest, node, "unevaluatedItems");
+  return items;
+}
 
 // A missing subschema allows everything.
 const Value& or_anything(const Value* node) {
@@ -44,7 +61,9 @@ struct Members {
   explicit Members(const Value& node)
       : named(find(&node, "properties")),
         patterns(find(&node, "patternProperties")),
-        others(or_anything(find(&node, "additionalProperties"))) {}
+        others(
+            or_anything(or_unevaluated(find(&node, "additionalProperties"), node, "unevaluatedProperties"))) {
+  }
 
   const Value* named;
   const Value* patterns;
@@ -157,6 +176,12 @@ class Comparison {
       return walk_.error("{writer} allows {}, but {reader} allows only {}", describe_types(types),
                          describe_types(declared_types(reader)));
     Findings findings = compare_groups(reader, writer, types);
+    findings.add(compare_negations(find(&reader, "not"), find(&writer, "not")));
+    if ((types & kArrays) != 0) findings.add(compare_contains(reader, writer));
+    for (const std::string_view keyword : {"dependencies", "dependentRequired", "dependentSchemas"})
+      for (const auto& rule : members_of((types & kObjects) != 0 ? find(&reader, keyword) : nullptr))
+        if (!ensures_dependency(rule.value(), find(find(&writer, keyword), rule.key())))
+          findings.add(differs(keyword));
     if (find(&reader, "const") || find(&reader, "enum"))
       findings.add(walk_.error("{reader} lists the values that it allows, but {writer} does not"));
     for (const std::string& limit : limits_not_kept(reader, writer, types))
@@ -166,13 +191,52 @@ class Comparison {
       findings.add(
           walk_.warning("the format {} of {reader} is not that of {writer}, and some validators check it",
                         describe_json(*format)));
-    if ((types & kArrays) != 0) findings.add(compare_items(Items(reader), Items(writer)));
+    if ((types & kArrays) != 0) findings.add(compare_items(items_of(reader), items_of(writer)));
     if ((types & kObjects) != 0) {
       findings.add(compare_required(reader, writer));
       findings.add(compare_named_members(Members(reader), Members(writer)));
       findings.add(compare_other_members(Members(reader), Members(writer)));
     }
     return findings;
+  }
+
+  Findings differs(std::string_view keyword) {
+    return walk_.error("{} is new or different in {reader}, so it may refuse values of {writer}",
+                       quote(keyword));
+  }
+
+  // The writer must exclude all that the reader does. That is the comparison with the roles exchanged, which does not exchange them again.
+  Findings compare_negations(const Value* reader, const Value* writer) {
+    if (!reader || pair_.are_same(reader, writer)) return {};
+    if (!writer || is_exchanged_) return differs("not");
+    Comparison exchanged(writer_, reader_, {"", ""});
+    exchanged.is_exchanged_ = true;
+    Traversal& inner = exchanged.walk_.traversal();
+    const size_t before = inner.work_left();
+    const bool holds = exchanged.compare(*writer, *reader).is_compatible() && inner.check_not_aborted();
+    return walk_.spend(before - inner.work_left()) && holds ? Findings() : differs("not");
+  }
+
+  Findings compare_contains(const Value& reader, const Value& writer) {
+    const Value *wanted = find(&reader, "contains"), *written = find(&writer, "contains");
+    if (!wanted) return {};
+    const auto least = [](const Value& node) { return number_of(find(&node, "minContains")).value_or(1); };
+    const auto most = number_of(find(&reader, "maxContains")),
+               most_written = number_of(find(&writer, "maxContains"));
+    const bool holds = written && least(reader) <= least(writer) &&
+                       (most ? most_written && *most_written <= *most && pair_.are_same(wanted, written)
+                             : compare(*wanted, *written).is_compatible());
+    return holds ? Findings() : differs("contains");
+  }
+
+  // Each is a list of required names, or a schema.
+  bool ensures_dependency(const Value& reader, const Value* writer) {
+    if (!walk_.spend(1) || !writer || reader.is_array() != writer->is_array()) return false;
+    if (!reader.is_array()) return compare(reader, *writer, kObjects).is_compatible();
+    const auto written = json::elements(writer);
+    return std::ranges::all_of(reader.get_array(), [&](const Value& name) {
+      return walk_.spend(written.size()) && std::ranges::count(written, name) > 0;
+    });
   }
 
   Findings compare_groups(const Value& reader, const Value& writer, Types types) {
@@ -183,12 +247,11 @@ class Comparison {
     for (const auto& [group_types, keywords] : kKeywordGroups)
       if ((types & group_types) != 0 && find(&reader, keywords.front()) &&
           !std::ranges::all_of(keywords, is_same))
-        findings.add(walk_.error("{} is new or different in {reader}, so it may refuse values of {writer}",
-                                 quote(keywords.front())));
+        findings.add(differs(keywords.front()));
     // What these two apply to depends on all other keywords.
     for (const auto& [type, keyword] :
          {std::pair(kArrays, "unevaluatedItems"), std::pair(kObjects, "unevaluatedProperties")})
-      if ((types & type) != 0 && or_anything(find(&reader, keyword)) != true)
+      if ((types & type) != 0 && has_parts(reader) && or_anything(find(&reader, keyword)) != true)
         findings.add(
             walk_.error("{reader} uses {}, so any difference may refuse values of {writer}", quote(keyword)));
     return findings;
@@ -215,27 +278,50 @@ class Comparison {
     return findings;
   }
 
-  // Patterns are not matched against names here, so every pattern counts as one that may apply.
+  // Nothing: it is not known whether the pattern applies to the name.
+  std::optional<bool> matches(std::string_view pattern, std::string_view name) {
+    return pattern_matches(reader_, pattern, name, walk_.traversal());
+  }
+
+  // The writer's value is valid for each pattern that applies to its name.
+  Findings compare_unnamed(const Value& reader, std::string_view name, const Members& writer) {
+    Findings findings;
+    bool has_pattern = false;
+    for (const auto& pattern : members_of(writer.patterns)) {
+      const std::optional<bool> applies = matches(pattern.key(), name);
+      if (applies == false) continue;
+      Findings of_pattern = compare(reader, pattern.value());
+      if (applies && of_pattern.is_compatible()) return of_pattern;
+      has_pattern |= applies.has_value();
+      findings.add(of_pattern);
+    }
+    if (!has_pattern) findings.add(compare_added(reader, writer.others));
+    return findings;
+  }
+
   Findings compare_named_members(const Members& reader, const Members& writer) {
     Findings findings;
     for (const auto& member : members_of(reader.named)) {
       const Value* written = find(writer.named, member.key());
-      findings.add(written ? compare(member.value(), *written) : compare_added(member.value(), writer),
-                   member.key());
+      findings.add(
+          written ? compare(member.value(), *written) : compare_unnamed(member.value(), member.key(), writer),
+          member.key());
     }
+    const auto patterns = members_of(reader.patterns);
     for (const auto& member : members_of(writer.named))
-      if (walk_.spend(1) && !find(reader.named, member.key()))
+      if (walk_.spend(1) && !find(reader.named, member.key()) &&
+          std::ranges::none_of(
+              patterns, [&](const auto& pattern) { return matches(pattern.key(), member.key()) == true; }))
         findings.add(compare(reader.others, member.value()), member.key());
     return findings;
   }
 
-  Findings compare_added(const Value& reader, const Members& writer) {
-    Findings findings = compare(reader, writer.others);
-    if (!findings.is_compatible() && writer.others == true)
+  Findings compare_added(const Value& reader, const Value& others) {
+    Findings findings = compare(reader, others);
+    if (!findings.is_compatible() && others == true)
       return walk_.error(
           "{reader} restricts this field, but {writer} allows any value in it, because it does not set "
           "\"additionalProperties\": false");
-    for (const auto& pattern : members_of(writer.patterns)) findings.add(compare(reader, pattern.value()));
     return findings;
   }
 
@@ -249,10 +335,14 @@ class Comparison {
         findings.add(compare(pattern.value(), *written));
         continue;
       }
-      findings.add(compare_added(pattern.value(), writer));
+      findings.add(compare_added(pattern.value(), writer.others));
+      for (const auto& other : members_of(writer.patterns))
+        findings.add(compare(pattern.value(), other.value()));
       for (const auto& member : members_of(writer.named)) {
         if (!walk_.spend(1)) break;
-        findings.add(compare(pattern.value(), member.value()));
+        if (Findings of_member = compare(pattern.value(), member.value());
+            !of_member.is_compatible() && matches(pattern.key(), member.key()) != false)
+          findings.add(of_member);
       }
     }
     Findings located;
@@ -264,6 +354,7 @@ class Comparison {
   const Schema& writer_;
   PairWalk<std::tuple<const Value*, const Value*, Types>> walk_;
   SchemaPair pair_;
+  bool is_exchanged_ = false;
 };
 
 }  // namespace

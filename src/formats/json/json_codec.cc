@@ -8,7 +8,9 @@ namespace {
 
 class JsonCodec final : public Codec {
  public:
-  explicit JsonCodec(const SchemaSource& source) : schema_(parse_schema(source)) {}
+  explicit JsonCodec(const SchemaSource& source)
+      : schema_(parse_schema(source)),
+        patterns_(schema_ && source.keeps_patterns ? compile_patterns(**schema_) : Patterns()) {}
 
   Result<Converted> decode(Bytes payload) const override {
     TRY_ASSIGN(JsonDocument document, compact_json(as_text(payload)));
@@ -23,8 +25,19 @@ class JsonCodec final : public Codec {
     return Converted{std::move(document.compact), std::move(note)};
   }
 
+  Status check(const Payload& payload, WorkBudget& work) const override {
+    if (!schema_) return std::unexpected(schema_.error());
+    return check_text(**schema_, patterns_, as_text(payload.bytes), work);
+  }
+
+  std::string_view record_name(const Payload& /*payload*/) const override {
+    return json::as_string(json::find(schema_ ? &(*schema_)->documents.front() : nullptr, "title"))
+        .value_or("");
+  }
+
  private:
   Result<std::unique_ptr<Schema>> schema_;  // an error does not prevent decoding, which needs no schema
+  Patterns patterns_;
 };
 
 }  // namespace

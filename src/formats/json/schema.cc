@@ -104,7 +104,7 @@ class Indexer {
   };
 
   Status add_document(const SchemaText& text) {
-    TRY_ASSIGN(JsonDocument document, read_json(text.text, kMaxSchemaDepth));
+    TRY_ASSIGN(JsonDocument document, read_schema_json(text.text));
     if (!document.value.is_object() && !document.value.is_bool())
       return invalid_request("it must be an object or a boolean");
     Place place{&schema_.documents.emplace_back(std::move(document.value)),

@@ -14,6 +14,14 @@ constexpr std::string_view kAnnotations[] = {"$anchor",    "$comment",    "$defs
                                              "$ref",       "$schema",     "default",  "definitions",
                                              "deprecated", "description", "examples", "title"};
 
+// It may allow more than the object's schema does, because patterns are not matched.
+const Value& schema_of_member(const Value& object, std::string_view name) {
+  static const Value kAnything(true);
+  if (const Value* named = find(find(&object, "properties"), name)) return *named;
+  const Value* others = find(&object, "additionalProperties");
+  return others && !find(&object, "patternProperties") ? *others : kAnything;
+}
+
 }  // namespace
 
 const Value* target_of(const Schema& schema, const Value& node) {
@@ -102,9 +110,9 @@ bool SchemaPair::are_disjoint_objects(const Value& reader, const Value& writer) 
   for (const Value* required : {find(&writer, "required"), find(&reader, "required")}) {
     for (const Value& name : json::elements(required)) {
       if (!traversal_.spend_on_bytes(name.get_string().size())) return false;
-      const Value* read = find(find(&reader, "properties"), name.get_string());
-      const Value* written = find(find(&writer, "properties"), name.get_string());
-      if (read && written && are_disjoint(*read, *written, kAllTypes)) return true;
+      const std::string_view member = name.get_string();
+      if (are_disjoint(schema_of_member(reader, member), schema_of_member(writer, member), kAllTypes))
+        return true;
     }
   }
   return false;

@@ -25,7 +25,7 @@ class SchemaPair {
 
   // Whether they are equal, and so are the targets of each $ref in them. Two null pointers are equal.
   bool are_same(const json::Value* reader, const json::Value* writer);
-  // Whether no value of these types is valid for both: their types differ, or the constants of a required property do.
+  // Whether no value of these types is valid for both: their types differ, or a required property can have no value that both allow.
   bool are_disjoint(const json::Value& reader, const json::Value& writer, Types types);
 
  private:

@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "base/quote.h"
+#include "base/utf8.h"
+#include "formats/codec/payload_fault.h"
 #include "formats/json/assertions.h"
 
 namespace moldau::registry::json_schema {
@@ -33,6 +36,13 @@ std::string to_re2_syntax(std::string_view pattern) {
   return out;
 }
 
+const RE2& add_pattern(Patterns& patterns, std::string_view pattern) {
+  RE2::Options options(RE2::Quiet);
+  options.set_max_mem(kMaxPatternMemory);
+  options.set_never_capture(true);
+  return patterns.try_emplace(pattern, to_re2_syntax(pattern), options).first->second;
+}
+
 // A value, and which of its elements or members a subschema has evaluated.
 struct Instance {
   explicit Instance(const Value& of)
@@ -43,8 +53,9 @@ struct Instance {
 
 class Validator {
  public:
-  Validator(const Schema& schema, Traversal& traversal, bool assumes_match)
-      : schema_(schema), assumes_match_(assumes_match), traversal_(traversal) {}
+  Validator(const Schema& schema, Traversal& traversal, bool assumes_match,
+            const Patterns* compiled = nullptr)
+      : schema_(schema), assumes_match_(assumes_match), traversal_(traversal), compiled_(compiled) {}
 
   bool has_assumed() const { return assumptions_ > 0; }
 
@@ -52,6 +63,24 @@ class Validator {
     Status status = check_child({}, node, value);
     TRY(traversal_.check_not_aborted());  // `not` and `anyOf` take any error for a mismatch
     return status;
+  }
+
+  Result<bool> matches(std::string_view pattern, std::string_view text) {
+    TRY(traversal_.check_not_aborted());
+    const Patterns& known = compiled_ && compiled_->contains(pattern) ? *compiled_ : patterns_;
+    if (!known.contains(pattern) && pattern.size() <= kMaxPatternBytes) TRY(compile_pattern(pattern));
+    if (!known.contains(pattern) || !known.at(pattern).ok()) {
+      TRY(traversal_.spend_on_bytes(pattern.size()));
+      if (traversal_.note().empty())
+        traversal_.add_note(
+            fmt::format("the pattern {} was not checked: RE2 cannot compile it", quote(pattern)));
+      ++assumptions_;
+      return assumes_match_;
+    }
+    const RE2& regex = known.at(pattern);
+    TRY(traversal_.spend_on_bytes(pattern.size() +
+                                  text.size() * static_cast<size_t>(regex.ProgramSize()) / 4));
+    return RE2::PartialMatch({text.data(), text.size()}, regex);
   }
 
  private:
@@ -130,30 +159,10 @@ class Validator {
   }
 
   Status compile_pattern(std::string_view pattern) {
-    RE2::Options options(RE2::Quiet);
-    options.set_max_mem(kMaxPatternMemory);
-    options.set_never_capture(true);
-    const RE2& regex = patterns_.try_emplace(pattern, to_re2_syntax(pattern), options).first->second;
+    const RE2& regex = add_pattern(patterns_, pattern);
     const int64_t size = regex.error_code() == RE2::ErrorPatternTooLarge ? kMaxPatternMemory / 64
                                                                          : std::max(regex.ProgramSize(), 0);
     return traversal_.spend(kUnitsPerPattern + 16 * pattern.size() + static_cast<size_t>(size));
-  }
-
-  Result<bool> matches(std::string_view pattern, std::string_view text) {
-    TRY(traversal_.check_not_aborted());
-    if (!patterns_.contains(pattern) && pattern.size() <= kMaxPatternBytes) TRY(compile_pattern(pattern));
-    if (!patterns_.contains(pattern) || !patterns_.at(pattern).ok()) {
-      TRY(traversal_.spend_on_bytes(pattern.size()));
-      if (traversal_.note().empty())
-        traversal_.add_note(
-            fmt::format("the pattern {} was not checked: RE2 cannot compile it", quote(pattern)));
-      ++assumptions_;
-      return assumes_match_;
-    }
-    const RE2& regex = patterns_.at(pattern);
-    TRY(traversal_.spend_on_bytes(pattern.size() +
-                                  text.size() * static_cast<size_t>(regex.ProgramSize()) / 4));
-    return RE2::PartialMatch({text.data(), text.size()}, regex);
   }
 
   Status check_pattern(const Value& node, std::string_view text) {
@@ -239,21 +248,57 @@ class Validator {
   const bool assumes_match_;  // of a pattern that RE2 cannot compile
   size_t assumptions_ = 0;
   Traversal& traversal_;
-  std::map<std::string_view, RE2> patterns_;  // not in the schema: a cached one would hold their memory
+  const Patterns* compiled_;
+  Patterns patterns_;  // not in the schema: a cached one would hold their memory
 };
+
+Status validate_value(const Schema& schema, const Patterns* compiled, const Value& value,
+                      Traversal& traversal) {
+  const Value& root = schema.documents.front();
+  const Status status = Validator(schema, traversal, true, compiled).run(root, value);
+  // Under `not` or `if`, the assumed match may be the only fault. Otherwise both assumptions fail.
+  if (status || (!traversal.note().empty() && Validator(schema, traversal, false, compiled).run(root, value)))
+    return {};
+  return status;
+}
 
 }  // namespace
 
 Result<std::string> validate(const Schema& schema, const JsonDocument& document) {
-  const Value& root = schema.documents.front();
   Traversal traversal(document.compact.size(), kMaxValidationDepth);
-  const Status status = Validator(schema, traversal, true).run(root, document.value);
-  if (status) return traversal.note();
-  if (traversal.note().empty()) return std::unexpected(status.error());
-  // Under `not` or `if`, the assumed match may be the only fault. Otherwise both assumptions fail.
-  Traversal opposite(document.compact.size(), kMaxValidationDepth);
-  if (Validator(schema, opposite, false).run(root, document.value)) return traversal.note();
-  return std::unexpected(status.error());
+  TRY(validate_value(schema, nullptr, document.value, traversal));
+  return traversal.note();
+}
+
+Patterns compile_patterns(const Schema& schema) {
+  constexpr size_t kMaxKept = 32;
+  constexpr int kMaxKeptProgram = 2000;
+  Patterns patterns;
+  size_t tried = 0;
+  const auto keep = [&](std::string_view pattern) {
+    if (patterns.contains(pattern) || pattern.size() > kMaxPatternBytes || ++tried > kMaxKept) return;
+    if (add_pattern(patterns, pattern).ProgramSize() > kMaxKeptProgram) patterns.erase(pattern);
+  };
+  for (const Value* node : schema.subschemas) {
+    if (const auto pattern = json::as_string(find(node, "pattern"))) keep(*pattern);
+    for (const auto& member : members_of(find(node, "patternProperties"))) keep(member.key());
+  }
+  return patterns;
+}
+
+Status check_text(const Schema& schema, const Patterns& compiled, std::string_view text, WorkBudget& work) {
+  constexpr size_t kWorkPerByte = 2, kWorkPerUnit = 8;
+  TRY(check_value_size(text.size()));
+  if (!work.spend(kWorkPerByte * text.size())) return invalid_request(std::string(kTooMuchWork));
+  if (!is_utf8(text)) return invalid_request("not JSON: the text is not UTF-8");
+  if (text.size() > 2 * kMaxJsonValues) TRY(compact_json(text));
+  TRY_ASSIGN(const Value value, json::parse(text, json::kMaxDepth, {.last_counts = true}));
+  Traversal traversal(text.size(), kMaxValidationDepth);
+  traversal.limit_work((static_cast<size_t>(work.left()) / kWorkPerUnit) + 1);
+  const size_t before = traversal.work_left();
+  Status status = validate_value(schema, &compiled, value, traversal);
+  work.spend(kWorkPerUnit * (before - traversal.work_left()));
+  return status;
 }
 
 const Value* first_refused(const Schema& schema, const Value& node, std::span<const Value* const> values,
@@ -262,6 +307,13 @@ const Value* first_refused(const Schema& schema, const Value& node, std::span<co
   for (const Value* value : values)
     if (!validator.run(node, *value) || validator.has_assumed()) return value;
   return nullptr;
+}
+
+std::optional<bool> pattern_matches(const Schema& schema, std::string_view pattern, std::string_view text,
+                                    Traversal& traversal) {
+  Validator validator(schema, traversal, true);
+  const Result<bool> matched = validator.matches(pattern, text);
+  return matched && !validator.has_assumed() ? std::optional(*matched) : std::nullopt;
 }
 
 bool surely_refuses(const Schema& schema, const Value& node, const Value& value, Traversal& traversal) {

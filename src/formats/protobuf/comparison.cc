@@ -46,11 +46,11 @@ std::string describe_field_type(const Field& field) {
   return field.enum_type() ? "the enum " + quote(field.enum_type()->full_name()) : field.type_name();
 }
 
-// The name of a map's entry type follows the name of its field, which may change.
+// The name of a map's entry type follows the name of its field, which may change. A message may move to another package.
 bool have_same_encoding(const Field& reader, const Field& writer) {
   if (encoding_of(reader) != encoding_of(writer) || reader.is_map() != writer.is_map()) return false;
   return !reader.message_type() || reader.is_map() ||
-         reader.message_type()->full_name() == writer.message_type()->full_name();
+         reader.message_type()->name() == writer.message_type()->name();
 }
 
 class Comparison {
@@ -130,7 +130,9 @@ class Comparison {
 
   Findings compare_values(const Field& reader, const Field& writer) {
     if (const pb::Descriptor* message = writer.message_type()) {
-      const bool is_declared = message->file() == &writer_.root() && !writer.is_map();  // see add_declared()
+      const bool is_declared =
+          message->file() == &writer_.root() && !writer.is_map() &&
+          message->full_name() == reader.message_type()->full_name();  // see add_declared()
       return is_declared ? Findings() : compare(*reader.message_type(), *message);
     }
     if (reader.enum_type() && writer.enum_type()) return compare_enums(reader, *writer.enum_type());

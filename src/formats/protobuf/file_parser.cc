@@ -1,15 +1,19 @@
 #include "formats/protobuf/file_parser.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include <algorithm>
+#include <map>
 
 #include "base/quote.h"
 #include "formats/protobuf/library_call.h"
+#include "formats/protobuf/linking.h"
 
 namespace moldau::registry::proto {
 namespace {
@@ -77,6 +81,24 @@ std::optional<bool> flag_option(const auto& options, std::string_view name, std:
     if (option.name_size() == 1 && !option.name(0).is_extension() && option.name(0).name_part() == name)
       return option.identifier_value() == "true";
   return interpreted;
+}
+
+// Confluent's Java library gives the entry of a map another name than protoc does, which libprotobuf refuses.
+void rename_map_entries(pb::DescriptorProto& message) {
+  std::map<std::string, pb::DescriptorProto*> entries;
+  for (pb::DescriptorProto& type : *message.mutable_nested_type()) {
+    rename_map_entries(type);
+    if (*flag_option(type.options(), "map_entry", type.options().map_entry()))
+      entries.emplace(type.name(), &type);
+  }
+  for (pb::FieldDescriptorProto& field : *message.mutable_field()) {
+    const size_t start = field.type_name().rfind('.') + 1;
+    const auto entry = entries.find(field.type_name().substr(start));
+    const std::string name = default_json_name('_' + field.name()) + "Entry";
+    if (entry == entries.end() || !absl::EqualsIgnoreCase(entry->first, name)) continue;
+    entry->second->set_name(name);
+    field.set_type_name(field.type_name().substr(0, start) + name);
+  }
 }
 
 void simplify(pb::EnumDescriptorProto& type) {
@@ -158,10 +180,18 @@ std::optional<pb::FileDescriptorProto> read_descriptor(const std::string& text) 
 }
 
 Result<pb::FileDescriptorProto> parse_whole_file(const std::string& text) {
-  if (auto descriptor = read_descriptor(text)) return *std::move(descriptor);
-  pb::FileDescriptorProto file;
-  TRY(parse_text(text, file));
-  return file;
+  std::optional<pb::FileDescriptorProto> file = read_descriptor(text);
+  if (!file) TRY(parse_text(text, file.emplace()));
+  for (pb::DescriptorProto& message : *file->mutable_message_type()) rename_map_entries(message);
+  return *std::move(file);
+}
+
+std::string default_json_name(std::string_view field_name) {
+  std::string camel;
+  for (size_t i = 0; i < field_name.size(); ++i)
+    if (field_name[i] != '_')
+      camel += i > 0 && field_name[i - 1] == '_' ? absl::ascii_toupper(field_name[i]) : field_name[i];
+  return camel;
 }
 
 Result<pb::FileDescriptorProto> parse_file(const SchemaText& source) {
@@ -176,6 +206,16 @@ Status check_scope(const std::string& name) {
   if (name.size() > kMaxScopeBytes)
     return invalid_request(fmt::format("the name {} exceeds {} bytes", quote(name), kMaxScopeBytes));
   return {};
+}
+
+Status check_scopes(pb::FileDescriptorProto& file) {
+  Status checked = check_scope(file.package());
+  if (checked)
+    for_each_message(file, [&](pb::DescriptorProto& message, const std::string& name) {
+      if (checked) checked = check_scope(name);
+      if (!checked) message.clear_nested_type();
+    });
+  return checked;
 }
 
 std::unexpected<Error> invalid_file(std::string_view name, std::string_view why) {

@@ -23,20 +23,23 @@ struct FirstBuildError final : pb::DescriptorPool::ErrorCollector {
   std::string text;
 };
 
-Result<pb::FileDescriptorProto> load_import(const std::string& path, const SchemaSource& source) {
+}  // namespace
+
+Result<pb::FileDescriptorProto> FileSet::load_import(const std::string& path, const SchemaSource& source) {
+  pb::FileDescriptorProto file;
   if (const pb::FileDescriptor* known = well_known_file(path)) {
-    pb::FileDescriptorProto file;
     known->CopyTo(&file);
     return file;
   }
   const auto reference = std::ranges::find(source.references, path, &SchemaText::name);
   if (reference != source.references.end()) return parse_file(*reference);
   if (const auto text = standard_file_text(path)) return parse_file({path, *text});
-  return invalid_file(source.root.name,
-                      fmt::format("the import {} is not among its references", quote(path)));
+  if (missing_.size() == kMaxSchemaReferences)
+    return invalid_file(source.root.name, "it has too many imports");
+  missing_.insert(path);
+  file.set_name(path);
+  return file;
 }
-
-}  // namespace
 
 Status FileSet::build(const SchemaSource& source) {
   TRY_ASSIGN(const auto file, parse_file(source.root));
@@ -44,22 +47,32 @@ Status FileSet::build(const SchemaSource& source) {
   return {};
 }
 
+Status FileSet::import(const std::string& path, const SchemaSource& source) {
+  if (pool_.FindFileByName(path)) return {};
+  if (started_.contains(path))
+    return invalid_file(source.root.name, fmt::format("the import {} forms a cycle", quote(path)));
+  TRY_ASSIGN(const auto imported, load_import(path, source));
+  TRY(add(imported, source));
+  return {};
+}
+
+Declared FileSet::find_type(const std::string& full_name) const {
+  if (pool_.FindMessageTypeByName(full_name)) return Declared::kMessage;
+  return pool_.FindEnumTypeByName(full_name) ? Declared::kEnum : Declared::kNothing;
+}
+
 Result<const pb::FileDescriptor*> FileSet::add(const pb::FileDescriptorProto& file,
                                                const SchemaSource& source) {
   started_.insert(file.name());
-  for (const std::string& path : file.dependency()) {
-    if (pool_.FindFileByName(path)) continue;
-    if (started_.contains(path))
-      return invalid_file(file.name(), fmt::format("the import {} forms a cycle", quote(path)));
-    TRY_ASSIGN(const auto imported, load_import(path, source));
-    TRY(add(imported, source));
-  }
+  for (const std::string& path : file.dependency()) TRY(import(path, source));
   if (const Status fits = measure(file.message_type(), file.enum_type()); !fits)
     return invalid_file(file.name(), fits.error().message);
   FirstBuildError error;
   const pb::FileDescriptor* built = pool_.BuildFileCollectingErrors(file, &error);
-  if (!built) return invalid_file(file.name(), error.text);
-  return built;
+  if (built) return built;
+  if (!missing_.empty() && error.text.contains("not defined"))
+    error.text += fmt::format(" Also, the import {} is not among its references", quote(*missing_.begin()));
+  return invalid_file(file.name(), error.text);
 }
 
 Status FileSet::measure(const Messages& messages, const Enums& enums) {

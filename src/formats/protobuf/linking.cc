@@ -21,16 +21,6 @@ bool set_standard_option(pb::Message& options, const pb::UninterpretedOption& op
   return true;
 }
 
-void read_options(auto& element) {
-  if (!element.has_options()) return;
-  auto& options = *element.mutable_options();
-  pb::RepeatedPtrField<pb::UninterpretedOption> written;
-  written.Swap(options.mutable_uninterpreted_option());
-  for (pb::UninterpretedOption& option : written)
-    if (!set_standard_option(options, option)) *options.add_uninterpreted_option() = std::move(option);
-  if (options.ByteSizeLong() == 0) element.clear_options();
-}
-
 void visit_messages(pb::RepeatedPtrField<pb::DescriptorProto>& messages, const std::string& scope,
                     const std::function<void(pb::DescriptorProto&, const std::string&)>& visit) {
   for (pb::DescriptorProto& message : messages) {
@@ -42,20 +32,32 @@ void visit_messages(pb::RepeatedPtrField<pb::DescriptorProto>& messages, const s
 
 class Linker {
  public:
-  Linker(std::string package, const FindType& find) : package_(std::move(package)), find_(find) {}
+  Linker(std::string package, const FindType& find, const EditOptions& edit)
+      : package_(std::move(package)), find_(find), edit_(edit) {}
+
+  void read_options(auto& element, const std::string& scope) const {
+    if (!element.has_options()) return;
+    auto& options = *element.mutable_options();
+    Uninterpreted written;
+    written.Swap(options.mutable_uninterpreted_option());
+    for (pb::UninterpretedOption& option : written)
+      if (!set_standard_option(options, option)) *options.add_uninterpreted_option() = std::move(option);
+    if (edit_) edit_(options, *options.mutable_uninterpreted_option(), scope);
+    if (options.ByteSizeLong() == 0) element.clear_options();
+  }
 
   // The enums and extensions of a file or a message.
   void link_declarations(auto& parent, const std::string& scope) const {
-    read_options(parent);
+    read_options(parent, scope);
     for (pb::FieldDescriptorProto& field : *parent.mutable_extension()) link_field(field, scope);
     for (pb::EnumDescriptorProto& type : *parent.mutable_enum_type()) {
-      read_options(type);
-      for (pb::EnumValueDescriptorProto& value : *type.mutable_value()) read_options(value);
+      read_options(type, scope);
+      for (pb::EnumValueDescriptorProto& value : *type.mutable_value()) read_options(value, scope);
     }
   }
 
   void link_field(pb::FieldDescriptorProto& field, const std::string& scope) const {
-    read_options(field);
+    read_options(field, scope);
     if (field.has_extendee()) resolve(*field.mutable_extendee(), scope);
     if (!field.has_type_name()) return;
     const Declared declared = resolve(*field.mutable_type_name(), scope);
@@ -65,9 +67,9 @@ class Linker {
   }
 
   void link_service(pb::ServiceDescriptorProto& service) const {
-    read_options(service);
+    read_options(service, package_);
     for (pb::MethodDescriptorProto& method : *service.mutable_method()) {
-      read_options(method);
+      read_options(method, package_);
       resolve(*method.mutable_input_type(), package_);
       resolve(*method.mutable_output_type(), package_);
     }
@@ -90,6 +92,7 @@ class Linker {
 
   const std::string package_;
   const FindType& find_;
+  const EditOptions& edit_;
 };
 
 }  // namespace
@@ -103,14 +106,14 @@ void for_each_message(pb::FileDescriptorProto& file,
   visit_messages(*file.mutable_message_type(), file.package(), visit);
 }
 
-void link_file(pb::FileDescriptorProto& file, const FindType& find) {
-  const Linker linker(file.package(), find);
+void link_file(pb::FileDescriptorProto& file, const FindType& find, const EditOptions& edit) {
+  const Linker linker(file.package(), find, edit);
   linker.link_declarations(file, file.package());
   for (pb::ServiceDescriptorProto& service : *file.mutable_service()) linker.link_service(service);
   for_each_message(file, [&](pb::DescriptorProto& message, const std::string& name) {
     linker.link_declarations(message, name);
     for (pb::FieldDescriptorProto& field : *message.mutable_field()) linker.link_field(field, name);
-    for (pb::OneofDescriptorProto& oneof : *message.mutable_oneof_decl()) read_options(oneof);
+    for (pb::OneofDescriptorProto& oneof : *message.mutable_oneof_decl()) linker.read_options(oneof, name);
   });
 }
 

@@ -8,12 +8,14 @@
 
 namespace moldau::registry::proto {
 
+using Uninterpreted = pb::RepeatedPtrField<pb::UninterpretedOption>;
 enum class Declared { kNothing, kMessage, kEnum };
 using FindType = std::function<Declared(const std::string& full_name)>;
 
 // Each type name becomes a full one with a leading dot. If `find` does not know it, a name without a dot belongs to the file's
-// package, and another is taken as full. Standard options become fields; custom ones stay uninterpreted.
-void link_file(pb::FileDescriptorProto& file, const FindType& find);
+// package, and another is taken as full. Standard options become fields; custom ones are left to `edit`.
+using EditOptions = std::function<void(pb::Message& options, Uninterpreted& rest, const std::string& scope)>;
+void link_file(pb::FileDescriptorProto& file, const FindType& find, const EditOptions& edit = {});
 
 // Calls `visit(message, its full name)`, outer messages first.
 void for_each_message(pb::FileDescriptorProto& file,

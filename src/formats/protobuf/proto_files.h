@@ -11,7 +11,8 @@ namespace moldau::registry {
 using ReadImport = std::function<Result<std::string>(const std::string& import_path)>;
 
 // Calls `read` once for each direct or indirect import, with a relative path that has no "..". If that fails for a standard
-// import, the built-in file is used. The caller then sets `message` and `message_indexes`.
+// import, the built-in file is used. RESOURCE_NOT_FOUND is no error for an import that no field needs.
+// The caller then sets `message` and `message_indexes`.
 Result<SchemaSource> collect_proto_files(SchemaText root, const ReadImport& read);
 
 // The paths that the file itself imports.

@@ -8,6 +8,7 @@
 
 #include "base/quote.h"
 #include "base/reader.h"
+#include "formats/protobuf/checker.h"
 #include "formats/protobuf/file_set.h"
 #include "formats/protobuf/json_mapping.h"
 #include "formats/protobuf/library_call.h"
@@ -70,7 +71,27 @@ class ProtobufCodec final : public Codec {
     return Converted{indexes_ + bytes};
   }
 
+  Status check(const Payload& payload, WorkBudget& work) const override {
+    const auto [type, bytes] = split(payload);
+    if (!type) return invalid_request("the message indexes name no message of the schema");
+    return check_message(*type, bytes, work);
+  }
+
+  std::string_view record_name(const Payload& payload) const override {
+    const pb::Descriptor* type = split(payload).first;
+    return type ? std::string_view(type->full_name()) : "";
+  }
+
  private:
+  // The message that the indexes name, or null; and its bytes.
+  std::pair<const pb::Descriptor*, Bytes> split(const Payload& payload) const {
+    Reader in(payload.indexes.value_or(payload.bytes));
+    const pb::Descriptor* type =
+        payload.indexes && payload.indexes->empty() ? message_ : read_indexes(in, files_.root());
+    if (!type || type->options().map_entry()) return {};
+    return {type, payload.indexes ? payload.bytes : payload.bytes.last(in.remaining())};
+  }
+
   // For one call. It keeps the other codecs that it has used.
   FindMessage finder() const {
     return [this, others = std::map<std::string, std::shared_ptr<const Codec>>()](

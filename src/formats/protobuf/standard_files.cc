@@ -16,9 +16,29 @@
 namespace moldau::registry::proto {
 namespace {
 
-// Only the names, types and numbers that records depend on. A file's package is its folder.
+// Only the names, types and numbers that records and options depend on. A file's package is its folder.
 constexpr std::pair<std::string_view, std::string_view> kStandardFiles[] = {
-    {"confluent/meta.proto", ""},  // it declares options, which are ignored
+    {kConfluentOptionsFile,
+     "message Meta { string doc=1; map<string, string> params=2; repeated string tags=3; repeated Rule "
+     "rules=4; }"
+     "message Rule { string name=1; string doc=2; string expr=3; string sql=4; }"
+     "extend google.protobuf.FileOptions { Meta file_meta=1088; }"
+     "extend google.protobuf.MessageOptions { Meta message_meta=1088; }"
+     "extend google.protobuf.FieldOptions { Meta field_meta=1088; }"
+     "extend google.protobuf.EnumOptions { Meta enum_meta=1088; }"
+     "extend google.protobuf.EnumValueOptions { Meta enum_value_meta=1088; }"},
+    {kRecentOptionsFile,
+     "enum Retention { RETENTION_UNKNOWN=0; RETENTION_RUNTIME=1; RETENTION_SOURCE=2; }"
+     "enum Target { TARGET_TYPE_UNKNOWN=0; TARGET_TYPE_FILE=1; TARGET_TYPE_EXTENSION_RANGE=2; "
+     "TARGET_TYPE_MESSAGE=3;"
+     "TARGET_TYPE_FIELD=4; TARGET_TYPE_ONEOF=5; TARGET_TYPE_ENUM=6; TARGET_TYPE_ENUM_ENTRY=7; "
+     "TARGET_TYPE_SERVICE=8;"
+     "TARGET_TYPE_METHOD=9; }"
+     "extend google.protobuf.FieldOptions { bool debug_redact=16; Retention retention=17; repeated Target "
+     "targets=19; }"
+     "extend google.protobuf.MessageOptions { bool deprecated_legacy_json_field_conflicts=11; }"
+     "extend google.protobuf.EnumOptions { bool deprecated_legacy_json_field_conflicts=6; }"
+     "extend google.protobuf.EnumValueOptions { bool debug_redact=3; }"},
     {"confluent/type/decimal.proto", "message Decimal { bytes value=1; uint32 precision=2; int32 scale=3; }"},
     {"confluent/type/variant.proto", "message Variant { bytes metadata=1; bytes value=2; }"},
     {"confluent/types/decimal.proto", "import public 'confluent/type/decimal.proto';"},

@@ -12,6 +12,11 @@ namespace moldau::registry::proto {
 
 namespace pb = google::protobuf;
 
+inline constexpr std::string_view kConfluentOptionsFile = "confluent/meta.proto";
+// The standard options that are newer than libprotobuf, as if they were custom ones.
+inline constexpr std::string_view kRecentOptionsFile = "moldau/options.proto";
+inline constexpr std::string_view kRecentOptionsPrefix = "moldau.";
+
 // A file that is compiled into libprotobuf, by its path or by the full name of its first message. Null if there is none.
 const pb::FileDescriptor* well_known_file(std::string_view name);
 // The text of one of the other standard files.
