@@ -5,6 +5,7 @@
 #include <set>
 
 #include "config/value.h"
+#include "controller/admin/schemas_topic_rules.h"
 #include "controller/configs/quorum_opt_in.h"
 #include "controller/configs/replica_goals.h"
 #include "controller/configs/topic_configs.h"
@@ -140,6 +141,7 @@ class Creation {
     TRY_ASSIGN(std::vector<PartitionRegistration> partitions,
                assign_new_topic(view_, topic, configs, random_));
     TRY(validate_quorum_opt_in(view_, {ConfigType::kTopic, topic.name}, configs));
+    TRY(check_validation_keys(view_.image, configs));
     TRY(validate_quorum_acks(configs, view_.image, partitions.front().replicas.size()));
     if (plan_.records.size() + (is_restore(topic) ? 4 : 1) + configs.size() + partitions.size() >
         kMaxRecordsPerPlan)

@@ -1,5 +1,8 @@
 // While moldau.registry.version is 1, the built-in schema registry is the only writer of _schemas, and nothing may remove its records.
 #pragma once
+#include <algorithm>
+
+#include "config/value.h"
 #include "metadata/cluster_image.h"
 #include "metadata/features.h"
 #include "metadata/topic_names.h"
@@ -16,6 +19,16 @@ inline bool is_owned_by_registry(const ClusterImage& image, std::string_view top
 
 inline constexpr std::string_view kOwnedByRegistry =
     "The built-in schema registry owns _schemas. To change the topic, turn the registry off first.";
+
+inline constexpr std::string_view kValidationKeys[] = {"confluent.key.schema.validation",
+                                                       "confluent.value.schema.validation"};
+
+inline bool validates_schemas(const ClusterImage& image, std::string_view topic) {
+  return std::ranges::any_of(kValidationKeys, [&](std::string_view key) {
+    const std::string* value = image.config(ConfigType::kTopic, topic, key);
+    return value && config::parse_boolean(*value) == true;
+  });
+}
 
 // The topic's own values, for as long as the registry owns it.
 inline constexpr std::pair<std::string_view, std::string_view> kSchemasTopicConfigs[] = {

@@ -11,8 +11,11 @@ namespace moldau::metrics {
 
 struct ProduceTraffic {  // of a partition, or of all on a lane; counted by the partition's lane
   uint64_t records = 0, bytes = 0;
-  uint64_t requests = 0, failed = 0;  // parts of produce requests, each of one partition
+  uint64_t requests = 0, failed = 0;                    // parts of produce requests, each of one partition
+  uint64_t invalid_records = 0, unchecked_records = 0;  // by schema validation
   void merge(const ProduceTraffic& other) {
+    invalid_records += other.invalid_records;
+    unchecked_records += other.unchecked_records;
     records += other.records;
     bytes += other.bytes;
     requests += other.requests;

@@ -17,10 +17,6 @@ bool same_name(std::string_view a, std::string_view b) {
 
 }  // namespace
 
-std::string_view feature_of_own_api(ApiKey key) {
-  return key == CallRegistryRequest::kApiKey ? "moldau.registry.version" : "moldau.mirror.version";
-}
-
 const ApiInfo* find_api(int16_t key) {
   const auto apis = all_apis();
   if (key >= 0 && static_cast<size_t>(key) < apis.size()) return &apis[static_cast<size_t>(key)];

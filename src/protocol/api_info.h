@@ -32,9 +32,9 @@ struct ApiInfo {
 
 // Kafka's, by key, without gaps.
 std::span<const ApiInfo> all_apis();
-// Moldau's. ApiVersions leaves them out, so that no client meets an unknown key. A node that supports an API's feature has it.
+// Moldau's. ApiVersions leaves them out, so that no client meets an unknown key. A node that supports this feature has them.
 std::span<const ApiInfo> own_apis();
-std::string_view feature_of_own_api(ApiKey key);
+inline constexpr std::string_view kFeatureOfOwnApis = "moldau.mirror.version";
 inline bool is_own_api(ApiKey key) {
   return key >= own_apis().front().key;
 }

@@ -97,6 +97,16 @@ class RecordJudge {
     return Visit::kNext;
   }
 
+  // A record gets at most one error.
+  Visit with_payload(const RecordView& r, PayloadCheck& payloads) {
+    const size_t before = refused_;
+    if ((*this)(r) == Visit::kStop) return Visit::kStop;
+    if (refused_ > before) return Visit::kNext;
+    if (Status checked = payloads.check(r); !checked && ++refused_ <= kMaxRecordErrors)
+      errors_.push_back({index_ - 1, std::move(checked.error().message)});
+    return Visit::kNext;
+  }
+
   std::optional<ProduceRefusal> verdict() && {
     if (wrong_delta_)
       return refusal(ErrorCode::kInvalidRecord, "record " + std::to_string(index_) +
@@ -173,17 +183,18 @@ void finish_rebuilt(std::string& batch, const ValidBatch& valid) {
 
 }  // namespace
 
-ProduceVerdict ProduceValidator::validate(Bytes records, const ProduceRules& rules) {
+ProduceVerdict ProduceValidator::validate(Bytes records, const ProduceRules& rules, PayloadCheck* payloads) {
   auto batch = find_only_batch(records, rules);
   if (!batch) {
     batch.error().before_log = true;
     return std::unexpected(std::move(batch).error());
   }
   if (auto refused = check_header(*batch, rules)) return std::unexpected(*std::move(refused));
-  return check_records(*batch, rules);
+  return check_records(*batch, rules, payloads);
 }
 
-ProduceVerdict ProduceValidator::check_records(const BatchHeader& b, const ProduceRules& rules) {
+ProduceVerdict ProduceValidator::check_records(const BatchHeader& b, const ProduceRules& rules,
+                                               PayloadCheck* payloads) {
   ValidBatch valid{.size = b.size(),
                    .record_count = b.record_count(),
                    .codec = rules.compression.value_or(b.codec()),
@@ -207,7 +218,11 @@ ProduceVerdict ProduceValidator::check_records(const BatchHeader& b, const Produ
   }
   RecordJudge judge(b, rules);
   reader_.set_limits(rules.limits);
-  const RecordsOutcome outcome = reader_.scan(b, judge, rebuild && decompresses ? &compressor_ : nullptr);
+  Compressor* copy_to = rebuild && decompresses ? &compressor_ : nullptr;
+  const RecordsOutcome outcome =
+      payloads ? reader_.for_each(
+                     b, [&](const RecordView& r) { return judge.with_payload(r, *payloads); }, copy_to)
+               : reader_.scan(b, judge, copy_to);
   if (rebuild) compressor_.finish();
 
   if (!outcome.ok()) return std::unexpected(ProduceRefusal{to_error(outcome)});

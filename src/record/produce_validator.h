@@ -19,6 +19,7 @@
 //   a record that isn't sound or isn't there INVALID_RECORD
 //   a compressed block that can't be read    UNKNOWN_SERVER_ERROR
 //   a record without key, compacted topic    INVALID_RECORD               record by record
+//   a record that `payloads` refuses         INVALID_RECORD               record by record
 //   a timestamp out of range                 INVALID_TIMESTAMP            record by record (KIP-937); wins over keys
 //   recompressed above max.message.bytes     MESSAGE_TOO_LARGE
 //
@@ -45,6 +46,7 @@
 #include "base/time.h"
 #include "record/batch_header.h"
 #include "record/compressor.h"
+#include "record/payload_check.h"
 #include "record/record_reader.h"
 
 namespace moldau {
@@ -109,10 +111,10 @@ using ProduceVerdict = std::expected<ValidBatch, ProduceRefusal>;
 // One per lane: keeps codec contexts.
 class ProduceValidator {
  public:
-  ProduceVerdict validate(Bytes records, const ProduceRules& rules);
+  ProduceVerdict validate(Bytes records, const ProduceRules& rules, PayloadCheck* payloads = nullptr);
 
  private:
-  ProduceVerdict check_records(const BatchHeader& batch, const ProduceRules& rules);
+  ProduceVerdict check_records(const BatchHeader& batch, const ProduceRules& rules, PayloadCheck* payloads);
 
   RecordReader reader_;
   Compressor compressor_;

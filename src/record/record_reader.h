@@ -32,9 +32,9 @@ class RecordReader {
 
   // Every record with its contents.
   template <class Each>
-  RecordsOutcome for_each(const BatchHeader& batch, Each&& each) {
+  RecordsOutcome for_each(const BatchHeader& batch, Each&& each, Compressor* copy_to = nullptr) {
     if (batch.codec() == Codec::kNone) return each_plain(batch, each);
-    return each_streamed<RecordView>(batch, each, nullptr);
+    return each_streamed<RecordView>(batch, each, copy_to);
   }
 
   // The same for a whole batch out of a log, which may also be a message of formats 0 or 1. RecordLimits do not apply to

@@ -523,6 +523,7 @@ void Node::Core::add_metrics() {
   metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
   if (broker_) broker_->directories().syncs().add_metrics(metrics_);
   if (broker_) broker_->mirrors().add_metrics(metrics_);
+  if (registry_) registry_->add_metrics(metrics_);
   if (broker_) broker_->shares().add_metrics(metrics_);
   if (broker_) services_->share_delivery->add_metrics(metrics_);
   if (broker_) broker_->dead_letters().add_metrics(metrics_);

@@ -87,6 +87,10 @@ ports::RegistryPort& RegistrySide::port() {
   return *registry_;
 }
 
+void RegistrySide::add_metrics(metrics::Registry& registry) const {
+  registry_->add_metrics(registry);
+}
+
 std::vector<std::string> RegistrySide::problems() const {
   return registry_->problems();
 }

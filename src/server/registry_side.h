@@ -55,6 +55,7 @@ class RegistrySide {
 
   ports::RegistryPort& port();
   std::vector<std::string> problems() const;
+  void add_metrics(metrics::Registry& registry) const;
   std::optional<io::Endpoint> bound() const { return bound_; }
 
  private:

@@ -58,6 +58,8 @@ void add_features(ApiVersionsResponse& response, const ClusterImage& image, int1
   for (const SupportedFeature& feature : supported_features()) {
     // Before version 4 a range that begins with 0 couldn't be said (KAFKA-17011).
     if (version < 4 && feature.min_level == 0) continue;
+    // Some tools raise each feature that they see. Only the brokers may raise this one, after their checks.
+    if (feature.name == kRegistryFeature && image.feature_level(kRegistryFeature) == 0) continue;
     response.supported_features.push_back({feature.name, feature.min_level, feature.max_level});
   }
   response.finalized_features_epoch = image.offset().value;

@@ -53,8 +53,8 @@ Result<std::string> read_import(const Session& session, const SchemaFile& file, 
   }
   for (const std::filesystem::path directory : file.import_dirs)
     if (is_present(directory / name)) return read_schema_text(session, directory / name);
-  return invalid_request(
-      "it is not in the file's directory or one above it; name its directory with --proto-path");
+  return fail(ErrorCode::kResourceNotFound,
+              "it is not in the file's directory or one above it; name its directory with --proto-path");
 }
 
 }  // namespace

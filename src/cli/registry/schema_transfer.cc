@@ -26,17 +26,55 @@ class SchemaExport {
   explicit SchemaExport(RegistryAdmin& admin) : admin_(admin) {}
 
   Result<std::string> run() {
-    TRY_ASSIGN(const json::Value subjects, admin_.call("GET", "/subjects?deleted=true&complete=true"));
-    for (const json::Value& subject : json::elements(&subjects))
-      TRY(read_subject(std::string(json::as_string(&subject).value_or(""))));
+    TRY_ASSIGN(json::Value page, admin_.find("GET", "/moldau/export"));
+    TRY(page.is_object() ? read_pages(std::move(page)) : read_each_subject());
     TRY(read_config("", "/config"));
-    TRY(read_highest_id());
     std::string text = json::serialize(json::Object{{"highestId", highest_id_}}) + '\n';
     while (!versions_.empty()) write_with_references(VersionName(versions_.begin()->first), text);
     return text + configs_;
   }
 
  private:
+  void add_version(const VersionName& name, const json::Value& described, bool is_deleted) {
+    json::Object line{{"subject", name.first}, {"version", name.second}};
+    for (const std::string_view key :
+         {"id", "guid", "schemaType", "references", "metadata", "ruleSet", "schema"})
+      if (const json::Value* member = json::find(&described, key); member && !member->is_null())
+        line[key] = *member;
+    if (is_deleted) line["deleted"] = true;
+    raise_highest_id(line.if_contains("id"));
+    versions_[name] = std::move(line);
+  }
+
+  void raise_highest_id(const json::Value* id) {
+    highest_id_ = std::max(highest_id_, json::as_integer<int32_t>(id).value_or(0));
+  }
+
+  // Only the built-in registry has this route.
+  Status read_pages(json::Value page) {
+    while (const json::Value* listed = json::find(&page, "versions")) {
+      VersionName last;
+      for (const json::Value& described : json::elements(listed)) {
+        last = {std::string(json::as_string(json::find(&described, "subject")).value_or("")),
+                json::as_integer<int32_t>(json::find(&described, "version")).value_or(0)};
+        add_version(last, described, registry::is_true(json::find(&described, "deleted")));
+      }
+      TRY_ASSIGN(page, admin_.call("GET", fmt::format("/moldau/export?subject={}&version={}",
+                                                      http::form_encode(last.first), last.second)));
+    }
+    for (const json::Value& line : json::elements(json::find(&page, "configs")))
+      configs_ += json::serialize(line) + '\n';
+    raise_highest_id(json::find(&page, "highestId"));
+    return {};
+  }
+
+  Status read_each_subject() {
+    TRY_ASSIGN(const json::Value subjects, admin_.call("GET", "/subjects?deleted=true&complete=true"));
+    for (const json::Value& subject : json::elements(&subjects))
+      TRY(read_subject(std::string(json::as_string(&subject).value_or(""))));
+    return read_highest_id();
+  }
+
   Status read_subject(const std::string& subject) {
     TRY_ASSIGN(const std::string segment, registry::escaped_subject(subject));
     TRY_ASSIGN(const std::vector<int32_t> live, admin_.versions(subject, false));
@@ -45,13 +83,7 @@ class SchemaExport {
       TRY_ASSIGN(const json::Value described,
                  admin_.call("GET", fmt::format("/subjects/{}/versions/{}?deleted=true&format=stored",
                                                 segment, number)));
-      json::Object line{{"subject", subject}, {"version", number}};
-      for (const std::string_view name : {"id", "schemaType", "references", "metadata", "ruleSet", "schema"})
-        if (const json::Value* member = json::find(&described, name); member && !member->is_null())
-          line[name] = *member;
-      if (!std::ranges::binary_search(live, number)) line["deleted"] = true;
-      highest_id_ = std::max(highest_id_, json::as_integer<int32_t>(line.if_contains("id")).value_or(0));
-      versions_[{subject, number}] = std::move(line);
+      add_version({subject, number}, described, !std::ranges::binary_search(live, number));
     }
     return read_config(subject, "/config/" + segment);
   }
@@ -70,7 +102,7 @@ class SchemaExport {
     if (highest_id_ == 0) return {};
     TRY_ASSIGN(const json::Value last,
                admin_.find("GET", fmt::format("/schemas/ids/{}?fetchMaxId=true", highest_id_)));
-    highest_id_ = std::max(highest_id_, json::as_integer<int32_t>(json::find(&last, "maxId")).value_or(0));
+    raise_highest_id(json::find(&last, "maxId"));
     return {};
   }
 
@@ -200,6 +232,7 @@ class SchemaImport {
   }
 
   Status import_lines(const ExportFile& file) {
+    TRY(reserve_ids(file));
     TRY(import_versions(file));
     for (const ExportLine& line : file.configs) {
       json::Object config = json::find(&line.value, "config")->get_object();
@@ -209,6 +242,11 @@ class SchemaImport {
       TRY(accept(line,
                  admin_.call("PUT", line.segment.empty() ? "/config" : "/config/" + line.segment, config)));
     }
+    return {};
+  }
+
+  // First, because a subject with a mode of its own can still get new ids.
+  Status reserve_ids(const ExportFile& file) {
     if (file.highest_id == INT32_MAX) return {};
     const auto raised = admin_.call("PUT", "/moldau/next-id", json::Object{{"nextId", file.highest_id + 1}});
     // The built-in registry refuses an id that is not above its own, and other registries lack the route.

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 
 #include "base/ascii.h"
 #include "base/quote.h"
 #include "cli/schemas/registry_choice.h"
+#include "formats/codec/json_text.h"
 #include "formats/compatibility.h"
 #include "formats/protobuf/proto_files.h"
 
@@ -54,7 +56,9 @@ class SourceRegistrar {
       }
       // Version 0 is still being visited: two files mention each other.
       if (known->second > 0)
-        references.push_back(json::Object{{"name", name}, {"subject", name}, {"version", known->second}});
+        references.push_back(json::Object{{"name", source_.type == SchemaType::kJson ? other.name : name},
+                                          {"subject", name},
+                                          {"version", known->second}});
     }
     return find_or_add(subject, json::Object{{"schemaType", type_name(source_.type)},
                                              {"schema", file.text},
@@ -149,8 +153,12 @@ Status require_compatible(Session& session, registry::RegistryAdmin& admin, cons
 }
 
 std::string subject_of_reference(SchemaType type, const SchemaText& reference) {
-  if (type != SchemaType::kAvro) return reference.name;
-  const json::Value root = json::parse(reference.text, registry::kMaxSchemaDepth).value_or(nullptr);
+  if (type == SchemaType::kProtobuf) return reference.name;
+  if (type == SchemaType::kJson) {  // a subject cannot have ".."
+    const std::string path = std::filesystem::path(reference.name).lexically_normal();
+    return fmt::format("/{}", path).contains("/../") ? path.substr(path.rfind("../") + 3) : reference.name;
+  }
+  const json::Value root = registry::parse_schema_json(reference.text).value_or(nullptr);
   const std::string name(json::as_string(json::find(&root, "name")).value_or(reference.name));
   const std::string_view space = json::as_string(json::find(&root, "namespace")).value_or("");
   return name.contains('.') || space.empty() ? name : fmt::format("{}.{}", space, name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/topics.h"
+#include "metadata/features.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/call_registry.h"
 
@@ -23,8 +24,7 @@ bool has_built_in_registry(client::Cluster& cluster) {
   const auto broker = cluster.reachable();
   const auto versions = broker ? cluster.versions_of(*broker) : std::unexpected(broker.error());
   const auto is_on = [](const auto& feature) {
-    return feature.name == protocol::feature_of_own_api(protocol::CallRegistryRequest::kApiKey) &&
-           feature.max_version_level > 0;
+    return feature.name == kRegistryFeature && feature.max_version_level > 0;
   };
   return !versions || std::ranges::any_of((**versions)->finalized_features, is_on) ||
          has_standby_registry(cluster);

@@ -9,6 +9,7 @@
 
 #include "base/json/json.h"
 #include "base/quote.h"
+#include "formats/serde/schema_name.h"
 
 namespace moldau::registry {
 namespace {
@@ -145,8 +146,7 @@ SchemaAddress SchemaAddress::of_id(int32_t id) {
 }
 
 SchemaAddress SchemaAddress::of_guid(Uuid guid) {
-  std::string text = fmt::format("{:016x}{:016x}", guid.high, guid.low);
-  for (const size_t at : {8, 13, 18, 23}) text.insert(at, "-");
+  const std::string text = guid_text(guid);
   return {"/schemas/guids/" + text, "schema " + text};
 }
 

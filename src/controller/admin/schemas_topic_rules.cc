@@ -52,9 +52,25 @@ Status plan_schemas_takeover(const ControllerView& view, RecordBuffer& records) 
   return {};
 }
 
+Status check_validation_keys(const ClusterImage& image, const config::Properties& after) {
+  constexpr int16_t kFirstLevelWithValidation = 10;
+  Status checked;
+  for (const std::string_view key : kValidationKeys) {
+    const auto found = after.find(key);
+    if (found == after.end() || config::parse_boolean(found->second) != true) continue;
+    image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+      const auto level = broker.features.find(kMoldauFeature);
+      if (level == broker.features.end() || level->second.max_level < kFirstLevelWithValidation)
+        checked = invalid_config(fmt::format(
+            "Broker {} would ignore {}, because it runs Apache Kafka or an older Moldau.", id.value, key));
+    });
+  }
+  return checked;
+}
+
 Status check_schemas_configs(const ClusterImage& image, std::string_view topic,
                              const config::Properties& after) {
-  if (!is_owned_by_registry(image, topic)) return {};
+  if (!is_owned_by_registry(image, topic)) return check_validation_keys(image, after);
   for (const auto& [key, value] : kSchemasTopicConfigs)
     if (const auto found = after.find(key); found == after.end() || found->second != value)
       return invalid_config(

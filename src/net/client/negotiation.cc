@@ -37,7 +37,7 @@ Result<int16_t> choose_version(const protocol::ApiVersionsResponse& theirs, cons
                                protocol::VersionRange ours) {
   if (protocol::is_own_api(api.key))
     for (const auto& feature : theirs.supported_features)
-      if (feature.name == protocol::feature_of_own_api(api.key)) return ours.first;
+      if (feature.name == protocol::kFeatureOfOwnApis) return ours.first;
   for (const auto& served : theirs.api_keys) {
     if (served.api_key != static_cast<int16_t>(api.key)) continue;
     const int16_t version = std::min(served.max_version, ours.last);

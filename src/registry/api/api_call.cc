@@ -10,6 +10,7 @@
 
 #include "base/quote.h"
 #include "base/utf8.h"
+#include "formats/serde/schema_name.h"
 
 namespace moldau::registry {
 namespace {
@@ -50,9 +51,32 @@ void ApiCall::add(std::vector<CoordinatorRecord> more) {
   std::ranges::move(more, std::back_inserter(records));
 }
 
+bool ApiCall::may_read(const Version& version) const {
+  if (permissions.may_read(version.subject)) return true;
+  std::set seen{&version};
+  for (Versions waiting{&version}; !waiting.empty();) {
+    const Version& target = *waiting.back();
+    waiting.pop_back();
+    for (const Version* referrer : store.referrers_of(target, Deleted::kIncluded)) {
+      if (permissions.may_read(referrer->subject)) return true;
+      if (seen.insert(referrer).second) waiting.push_back(referrer);
+    }
+  }
+  return false;
+}
+
 Refusable<void> ApiCall::require_read(std::string_view of_subject) const {
   if (permissions.may_read(of_subject)) return {};
   return denied(authorizer::AclOperation::kRead, of_subject);
+}
+
+Refusable<void> ApiCall::require_read_of_all() const {
+  if (permissions.is_administrator()) return {};
+  for (const Version* each : store.versions_with_prefix("", Deleted::kIncluded))
+    if (!permissions.may_read(each->subject))
+      return refuse(Code::kDenied,
+                    "User is denied operation Read on some subjects. Alter on the cluster allows all.");
+  return {};
 }
 
 Refusable<void> ApiCall::require(authorizer::AclOperation operation) const {
@@ -114,7 +138,10 @@ std::unexpected<Refusal> no_such_version(std::string_view number) {
 }
 
 json::Object describe_version(const Version& version) {
-  json::Object described{{"subject", version.subject}, {"version", version.number}, {"id", version.id}};
+  json::Object described{{"subject", version.subject},
+                         {"version", version.number},
+                         {"id", version.id},
+                         {"guid", guid_text(version.guid)}};
   write_schema_members(*version.schema, described);
   if (version.is_deleted) described["deleted"] = true;
   return described;

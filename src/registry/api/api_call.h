@@ -29,7 +29,10 @@ struct ApiCall {
   Versions page(Versions all) const;
   void add(std::vector<CoordinatorRecord> more);
 
+  // Who may read a schema may read the versions that it refers to, also indirectly.
+  bool may_read(const Version& version) const;
   Refusable<void> require_read(std::string_view of_subject) const;
+  Refusable<void> require_read_of_all() const;  // for an export, which must not pass for a whole one
   // On the path's subject. Without one, the caller must be an administrator.
   Refusable<void> require(authorizer::AclOperation operation) const;
   Refusable<void> require_administrator() const;

@@ -28,7 +28,8 @@ Refusable<void> as_schema_refusal(const Status& checked) {
 // Version -1 means the latest one.
 Refusable<void> resolve_reference(const ApiCall& call, Reference& reference, Deleted deleted) {
   TRY_ASSIGN(reference.subject, read_subject(reference.subject));
-  TRY(call.require_read(reference.subject));
+  const Version* named = call.store.version(reference.subject, reference.version, deleted);
+  if (!named || !call.may_read(*named)) TRY(call.require_read(reference.subject));
   if (reference.name.size() > kMaxSubjectLength)
     return invalid_schema(fmt::format("the name of a reference has at most {} bytes", kMaxSubjectLength));
   if (reference.version == -1)
@@ -53,7 +54,7 @@ Refusable<Schema> read_request_schema(const ApiCall& call) {
     return invalid_schema(fmt::format("it has more than {} references", kMaxSchemaReferences));
   // Positions in errors refer to the text as it was sent, so only valid JSON is compacted.
   if (schema->type != SchemaType::kProtobuf)
-    if (auto document = read_json(schema->text, kMaxSchemaDepth)) schema->text = std::move(document->compact);
+    if (auto document = read_schema_json(schema->text)) schema->text = std::move(document->compact);
   return *std::move(schema);
 }
 
@@ -72,6 +73,9 @@ Refusable<Candidate> Candidate::read(const ApiCall& call) {
     TRY(resolve_reference(call, reference, allows_deleted ? Deleted::kIncluded : Deleted::kLeftOut));
   auto source = source_of(call.store, schema);
   if (!source) return invalid_schema(source.error().message);
+  // Only the request says that its sender normalizes.
+  if (schema.type == SchemaType::kProtobuf && call.flag("normalize"))
+    schema.text = source->root.text = proto::without_entry_positions(*source);
   schema.fingerprint = fingerprint_of(schema);
   return Candidate(call.store, std::move(schema), *std::move(source),
                    call.flag("normalize") || normalizes(call.store, call.subject));
@@ -79,7 +83,7 @@ Refusable<Candidate> Candidate::read(const ApiCall& call) {
 
 Schema Candidate::to_store() const {
   Schema stored = schema_;
-  if (stored.type == SchemaType::kProtobuf) stored.text = proto::form_to_store(stored.text);
+  if (stored.type == SchemaType::kProtobuf) stored.text = proto::form_to_store(source_);
   return stored;
 }
 
@@ -99,11 +103,17 @@ Refusable<void> Candidate::check_leniently() const {
 
 bool Candidate::has_content_of(const Schema& stored) const {
   if (stored.fingerprint != schema_.fingerprint) return false;
-  if (schema_.type != SchemaType::kProtobuf || ignores_order_ || stored.text == schema_.text) return true;
-  const auto form = [](const Schema& schema) {
-    return proto::normal_form(schema.text, proto::FieldOrder::kCounts).value_or("");
-  };
-  return form(stored) == form(schema_);
+  if (schema_.type != SchemaType::kProtobuf || stored.text == schema_.text) return true;
+  const auto order = ignores_order_ ? proto::FieldOrder::kIgnored : proto::FieldOrder::kCounts;
+  if (!protobuf_form_) protobuf_form_ = proto::normal_form(source_, order).value_or("");
+  SchemaSource other = source_;  // an equal fingerprint means equal references
+  other.root.text = stored.text;
+  const Result<std::string> form = proto::normal_form(other, order);
+  return form && *form == *protobuf_form_;
+}
+
+bool Candidate::is_same_as(const Schema& stored) const {
+  return stored.metadata == schema_.metadata && stored.rule_set == schema_.rule_set && has_content_of(stored);
 }
 
 // Java's serializer sends one schema with all types written out, also if the subject's version refers to some of them.
@@ -136,7 +146,7 @@ void Candidate::inherit_from(const Version& previous) {
 std::optional<int32_t> Candidate::known_id() const {
   for (const int32_t id : store_->ids_with(schema_.fingerprint)) {
     const Schema& stored = *store_->first_with_id(id)->schema;
-    if (stored.is_same_as(schema_) && has_content_of(stored) && !store_->is_ambiguous(id)) return id;
+    if (is_same_as(stored) && !store_->is_ambiguous(id)) return id;
   }
   return std::nullopt;
 }

@@ -22,6 +22,7 @@ class Candidate {
   // A new version keeps the metadata and rules of the one before, unless it has its own.
   void inherit_from(const Version& previous);
   std::optional<int32_t> known_id() const;
+  bool is_same_as(const Schema& stored) const;  // with the same metadata and rules
 
   // Why it is incompatible at `level`; empty if it is compatible. A schema that cannot be compared is incompatible.
   std::vector<std::string> conflicts_with(const Versions& older, std::string_view level) const;
@@ -38,6 +39,7 @@ class Candidate {
   const Store* store_;
   Schema schema_;
   SchemaSource source_;
+  mutable std::optional<std::string> protobuf_form_;
   bool ignores_order_;  // of Protobuf's fields: the request has `normalize`
 };
 

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "registry/api/handlers.h"
@@ -8,12 +9,31 @@
 namespace moldau::registry {
 namespace {
 
+// A version that refers to one of `targets`, and is not among them; or null.
+const Version* first_referrer(const Store& store, const Versions& targets, Deleted deleted) {
+  const std::set<const Version*> own(targets.begin(), targets.end());
+  for (const Version* target : targets)
+    for (const Version* referrer : store.referrers_of(*target, deleted))
+      if (!own.contains(referrer)) return referrer;
+  return nullptr;
+}
+
+// The note keeps an import from giving the id to another schema.
+void erase_versions(ApiCall& call, const Versions& targets) {
+  std::map<int32_t, size_t> erased;  // how many versions, by id
+  for (const Version* each : targets) {
+    call.add(call.store.tombstones({KeyType::kSchema, call.subject, each->number}));
+    if (++erased[each->id] == call.store.versions_with_id(each->id, Deleted::kIncluded).size())
+      call.records.push_back(erased_id_record(each->id, each->guid));
+  }
+}
+
 // A softly deleted schema is still served by its id, so it keeps the versions that it refers to from permanent deletion.
 Refusable<void> require_unreferenced(const ApiCall& call, const Versions& targets, bool is_permanent) {
-  const Versions referrers =
-      referrers_of(call.store, targets, is_permanent ? Deleted::kIncluded : Deleted::kLeftOut);
-  if (referrers.empty()) return {};
-  const Version& first = *referrers.front();
+  const Version* referrer =
+      first_referrer(call.store, targets, is_permanent ? Deleted::kIncluded : Deleted::kLeftOut);
+  if (!referrer) return {};
+  const Version& first = *referrer;
   return refuse(
       Code::kReferenced,
       fmt::format(
@@ -40,23 +60,6 @@ Refusable<void> require_deletable(const ApiCall& call) {
 
 }  // namespace
 
-Versions referrers_of(const Store& store, const Versions& targets, Deleted deleted) {
-  const std::string& subject = targets.front()->subject;
-  std::set<int32_t> numbers;
-  for (const Version* target : targets) numbers.insert(target->number);
-  const auto is_target = [&](const std::string& its_subject, int32_t number) {
-    return its_subject == subject && numbers.contains(number);
-  };
-  Versions found = store.versions_with_prefix("", deleted);
-  std::erase_if(found, [&](const Version* each) {
-    return is_target(each->subject, each->number) ||
-           std::ranges::none_of(each->schema->references, [&](const Reference& reference) {
-             return is_target(reference.subject, reference.version);
-           });
-  });
-  return found;
-}
-
 Handled delete_subject(ApiCall& call) {
   TRY(require_deletable(call));
   TRY_ASSIGN(const Versions all, call.versions(Deleted::kIncluded));
@@ -73,10 +76,8 @@ Handled delete_subject(ApiCall& call) {
   const Versions& targets = is_permanent ? all : live;
   TRY(require_unreferenced(call, targets, is_permanent));
   json::Array numbers;
-  for (const Version* each : targets) {
-    numbers.emplace_back(each->number);
-    if (is_permanent) call.add(call.store.tombstones({KeyType::kSchema, call.subject, each->number}));
-  }
+  for (const Version* each : targets) numbers.emplace_back(each->number);
+  if (is_permanent) erase_versions(call, targets);
   // Compaction keeps only the subject's last such record, so it must cover the versions that an earlier one has deleted.
   if (!is_permanent) call.records.push_back(subject_deletion_record(call.subject, all.back()->number));
   delete_settings(call);
@@ -101,7 +102,7 @@ Handled delete_version(ApiCall& call) {
                     call.subject, target->number));
   TRY(require_unreferenced(call, {target}, is_permanent));
   if (is_permanent) {
-    call.add(call.store.tombstones({KeyType::kSchema, call.subject, target->number}));
+    erase_versions(call, {target});
     return target->number;
   }
   Version deleted = *target;

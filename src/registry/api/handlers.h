@@ -4,9 +4,18 @@
 
 namespace moldau::registry {
 
+// With this parameter, a registration only finds a version that the subject has.
+inline constexpr std::string_view kOnlyKnown = "onlyKnown";
+inline constexpr std::string_view kLacksDefaultLevel =
+    "_schemas does not say which default compatibility level the old registry had, so FULL_TRANSITIVE "
+    "applies. "
+    "Import that registry's export with `moldau schema import`, or set the level with PUT /config.";
+
 // reads.cc
 Handled list_schemas(ApiCall& call);
 Handled get_schema(ApiCall& call);
+Handled get_schema_by_guid(ApiCall& call);
+Handled list_ids_of_guid(ApiCall& call);
 Handled list_subjects_of_id(ApiCall& call);
 Handled list_versions_of_id(ApiCall& call);
 Handled list_subjects(ApiCall& call);
@@ -14,7 +23,12 @@ Handled list_versions(ApiCall& call);
 Handled get_version(ApiCall& call);
 Handled get_version_by_metadata(ApiCall& call);
 Handled list_referrers(ApiCall& call);
-json::Object describe_in_format(const ApiCall& call, const Version& version);  // by the parameter `format`
+Handled describe_in_format(const ApiCall& call, const Version& version);  // by the parameter `format`
+
+// own_reads.cc
+Handled export_page(ApiCall& call);
+Handled describe_for_validation(ApiCall& call);
+Handled check_takeover(ApiCall& call);
 
 // registration.cc
 Handled look_up_schema(ApiCall& call);
@@ -38,9 +52,7 @@ Handled resume_registry(ApiCall& call);
 std::string level_in_force(const Store& store, std::string_view subject);
 std::string mode_in_force(const Store& store, std::string_view subject);
 bool normalizes(const Store& store, std::string_view subject);
+json::Object own_config(const json::Value& stored);  // without what the subject inherits
 Refusable<void> require_writable(const ApiCall& call);
-
-// The versions that refer to one of `targets`, which belong to one subject, and that are not among them.
-Versions referrers_of(const Store& store, const Versions& targets, Deleted deleted);
 
 }  // namespace moldau::registry

@@ -4,34 +4,72 @@
 #include <algorithm>
 #include <set>
 
+#include "base/ascii.h"
+#include "base/quote.h"
+#include "formats/avro/normal_form.h"
 #include "formats/protobuf/forms.h"
+#include "formats/serde/schema_name.h"
 #include "registry/api/handlers.h"
 
 namespace moldau::registry {
 namespace {
 
-// `format=serialized` asks for a Protobuf schema as a descriptor, and `format=stored` for the text that was registered.
-// `format=none` is for a listing that needs no texts.
-// Every client can try the stored text, so that is returned if the conversion fails.
-std::string text_in_format(const ApiCall& call, const Schema& schema) {
-  const std::string_view format = call.parameter("format");
-  if (format == "none") return {};
-  if (schema.type != SchemaType::kProtobuf || format == "stored") return schema.text;
-  if (format != "serialized") return proto::as_source_code(schema.text).value_or(schema.text);
+Refusable<std::string> resolved_text(const ApiCall& call, const Schema& schema) {
+  if (schema.references.empty()) return schema.text;
+  if (schema.type != SchemaType::kAvro)
+    return refuse(Code::kUnprocessable,
+                  "format=resolved can write out only the references of an Avro schema.");
   const auto source = source_of(call.store, schema);
-  return source ? proto::as_descriptor(*source).value_or(schema.text) : schema.text;
+  auto text = source ? avro::normal_form(*source) : std::unexpected(source.error());
+  if (!text) return refuse(Code::kInvalidSchema, text.error().message);
+  return *std::move(text);
 }
 
-// The versions with the path's id that the caller may read; at least one.
+// `format=serialized` asks for a Protobuf schema as a descriptor, and `format=stored` for the text that was registered.
+// `format=none` is for a listing that needs no texts.
+// Every client can try the stored text, so that is returned if the conversion of Protobuf fails.
+Refusable<std::string> text_in_format(const ApiCall& call, const Schema& schema) {
+  const std::string format = lower_case(call.parameter("format"));
+  if (format == "none") return std::string();
+  if (format == "stored") return schema.text;
+  if (format == "resolved") return resolved_text(call, schema);
+  if (!format.empty() && format != "serialized" && format != "default")
+    return refuse(Code::kUnprocessable,
+                  fmt::format("This registry does not support the format {}. It has resolved and serialized.",
+                              quote(format)));
+  if (schema.type != SchemaType::kProtobuf) return schema.text;
+  const auto source = source_of(call.store, schema);
+  if (!source) return schema.text;
+  return (format == "serialized" ? proto::as_descriptor(*source) : proto::as_source_code(*source))
+      .value_or(schema.text);
+}
+
+// Those of the path's id or GUID that the caller may read; at least one.
+Refusable<Versions> readable_among(const ApiCall& call, Versions found) {
+  if (found.empty()) return refuse(Code::kNoSchema, fmt::format("Schema {} not found", call.number));
+  std::erase_if(found, [&](const Version* each) { return !call.may_read(*each); });
+  if (found.empty())
+    return refuse(Code::kDenied, fmt::format("User is denied operation Read on Schema: {}", call.number));
+  return found;
+}
+
 Refusable<Versions> readable_versions_of_id(const ApiCall& call) {
   int32_t id = 0;
   if (!absl::SimpleAtoi(call.number, &id)) return refuse(Code::kNoRoute, "HTTP 404 Not Found");
-  Versions found = call.store.versions_with_id(id, Deleted::kIncluded);
-  if (found.empty()) return refuse(Code::kNoSchema, fmt::format("Schema {} not found", id));
-  std::erase_if(found, [&](const Version* each) { return !call.permissions.may_read(each->subject); });
-  if (found.empty())
-    return refuse(Code::kDenied, fmt::format("User is denied operation Read on Schema: {}", id));
-  return found;
+  return readable_among(call, call.store.versions_with_id(id, Deleted::kIncluded));
+}
+
+Refusable<Versions> readable_versions_of_guid(const ApiCall& call) {
+  const std::optional<Uuid> guid = parse_guid(call.number);
+  return readable_among(call, guid ? call.store.versions_with_guid(*guid) : Versions());
+}
+
+Handled describe_schema(const ApiCall& call, const Version& version) {
+  json::Object described{{"guid", guid_text(version.guid)}};
+  write_schema_members(*version.schema, described);
+  TRY_ASSIGN(described["schema"], text_in_format(call, *version.schema));
+  if (call.flag("fetchMaxId")) described["maxId"] = call.store.highest_id();
+  return described;
 }
 
 Versions readable_versions(const ApiCall& call, Deleted deleted) {
@@ -74,9 +112,9 @@ bool has_asked_properties(const ApiCall& call, const Schema& schema) {
 
 }  // namespace
 
-json::Object describe_in_format(const ApiCall& call, const Version& version) {
+Handled describe_in_format(const ApiCall& call, const Version& version) {
   json::Object described = describe_version(version);
-  described["schema"] = text_in_format(call, *version.schema);
+  TRY_ASSIGN(described["schema"], text_in_format(call, *version.schema));
   return described;
 }
 
@@ -84,7 +122,9 @@ Handled list_schemas(ApiCall& call) {
   Versions found = readable_versions(call, call.deleted());
   if (call.flag("latestOnly")) found = latest_of_each_subject(found);
   json::Array described;
-  for (const Version* each : call.page(found)) described.push_back(describe_in_format(call, *each));
+  for (const Version* each : call.page(found)) {
+    TRY_ASSIGN(described.emplace_back(nullptr), describe_in_format(call, *each));
+  }
   return described;
 }
 
@@ -92,12 +132,17 @@ Handled get_schema(ApiCall& call) {
   TRY_ASSIGN(const Versions found, readable_versions_of_id(call));
   // If another registry has given the id to two schemas, the subject tells which one is meant.
   const auto of_subject = std::ranges::find(found, call.parameter("subject"), &Version::subject);
-  const Schema& schema = *(of_subject == found.end() ? found.front() : *of_subject)->schema;
-  json::Object described;
-  write_schema_members(schema, described);
-  described["schema"] = text_in_format(call, schema);
-  if (call.flag("fetchMaxId")) described["maxId"] = call.store.highest_id();
-  return described;
+  return describe_schema(call, *(of_subject == found.end() ? found.front() : *of_subject));
+}
+
+Handled get_schema_by_guid(ApiCall& call) {
+  TRY_ASSIGN(const Versions found, readable_versions_of_guid(call));
+  return describe_schema(call, *found.front());
+}
+
+Handled list_ids_of_guid(ApiCall& call) {
+  TRY_ASSIGN(const Versions found, readable_versions_of_guid(call));
+  return json::Array{json::Object{{"context", "."}, {"id", found.front()->id}}};
 }
 
 Handled list_subjects_of_id(ApiCall& call) {
@@ -116,12 +161,7 @@ Handled list_versions_of_id(ApiCall& call) {
 }
 
 Handled list_subjects(ApiCall& call) {
-  // For an export, which must not pass for a whole one.
-  if (call.flag("complete"))
-    for (const Version* each : call.store.versions_with_prefix("", call.deleted()))
-      if (!call.permissions.may_read(each->subject))
-        return refuse(Code::kDenied,
-                      "User is denied operation Read on some subjects. Alter on the cluster allows all.");
+  if (call.flag("complete")) TRY(call.require_read_of_all());
   const bool only_deleted = call.flag("deletedOnly");
   Versions latest =
       latest_of_each_subject(readable_versions(call, only_deleted ? Deleted::kIncluded : call.deleted()));
@@ -156,7 +196,8 @@ Handled get_version_by_metadata(ApiCall& call) {
 Handled list_referrers(ApiCall& call) {
   TRY_ASSIGN(const Version* target, call.version(Deleted::kIncluded));
   std::set<int32_t> ids;
-  for (const Version* each : referrers_of(call.store, {target}, Deleted::kLeftOut)) ids.insert(each->id);
+  for (const Version* each : call.page(call.store.referrers_of(*target, call.deleted())))
+    ids.insert(each->id);
   return json::array_of(ids);
 }
 

@@ -1,7 +1,9 @@
 #include <fmt/format.h>
 
+#include "formats/serde/schema_name.h"
 #include "registry/api/candidate.h"
 #include "registry/api/handlers.h"
+#include "registry/store/guid.h"
 
 namespace moldau::registry {
 namespace {
@@ -23,15 +25,31 @@ Refusable<int32_t> next_version(const ApiCall& call) {
 }
 
 json::Value registered(const Version& version) {
-  return json::Object{{"id", version.id}, {"version", version.number}};
+  return json::Object{{"id", version.id}, {"version", version.number}, {"guid", guid_text(version.guid)}};
 }
 
-json::Value add_version(ApiCall& call, const Candidate& candidate, int32_t number, int32_t id) {
-  Version added{call.subject, number, id, std::make_shared<const Schema>(candidate.to_store())};
-  // Each version with an id has the same text, so the response for the id does not depend on which of them remain.
-  if (const Version* twin = call.store.first_with_id(id)) added.schema = twin->schema;
+// Each version with an id has the same text and GUID, so the response for the id does not depend on which of them remain.
+Version new_version(const ApiCall& call, const Candidate& candidate, int32_t number, int32_t id) {
+  if (const Version* twin = call.store.first_with_id(id))
+    return {call.subject, number, id, twin->schema, twin->guid};
+  const auto schema = std::make_shared<const Schema>(candidate.to_store());
+  return {call.subject, number, id, schema, guid_of(*schema)};
+}
+
+// Records name their schema by an id or a GUID, so neither may ever name another one.
+Handled add_version(ApiCall& call, const Candidate& candidate, const Version& added) {
+  if (!call.store.first_with_id(added.id) &&
+      call.store.guid_of_erased(added.id).value_or(added.guid) != added.guid)
+    return refuse(Code::kNotPermitted, fmt::format("Overwrite new schema with id {} is not permitted. "
+                                                   "Another schema had that id, and was deleted permanently.",
+                                                   added.id));
+  if (const Versions namesakes = call.store.versions_with_guid(added.guid);
+      !namesakes.empty() && namesakes.front()->id != added.id &&
+      namesakes.front()->schema->fingerprint != candidate.schema().fingerprint)
+    return refuse(Code::kNotPermitted,
+                  fmt::format("The schema with id {} has the same GUID.", namesakes.front()->id));
   call.records.push_back(version_record(added));
-  call.highest_id = id;
+  call.highest_id = added.id;
   return registered(added);
 }
 
@@ -40,7 +58,7 @@ Handled import_schema(ApiCall& call, const Candidate& candidate, int32_t id) {
   const std::optional<int32_t> number = given_number(call, "version");
   const Versions users = call.store.versions_with_id(id, Deleted::kIncluded);
   for (const Version* user : users)
-    if (!user->schema->is_same_as(candidate.schema()))
+    if (!candidate.is_same_as(*user->schema))
       return refuse(Code::kNotPermitted, fmt::format("Overwrite new schema with id {} is not permitted. The "
                                                      "subject {} has another schema with that id.",
                                                      id, user->subject));
@@ -52,7 +70,14 @@ Handled import_schema(ApiCall& call, const Candidate& candidate, int32_t id) {
                   fmt::format("Overwrite version {} of subject {} is not permitted.", *number, call.subject));
   TRY(candidate.check_leniently());
   TRY_ASSIGN(const int32_t chosen, number ? Refusable<int32_t>(*number) : next_version(call));
-  return add_version(call, candidate, chosen, id);
+  Version added = new_version(call, candidate, chosen, id);
+  if (const json::Value* guid = json::find(&call.body, "guid");
+      users.empty() && json::as_string(guid).value_or("") != "") {
+    const std::optional<Uuid> given = parse_guid(guid->get_string());
+    if (!given) return refuse(Code::kUnprocessable, "guid must have 32 hexadecimal digits.");
+    added.guid = *given;
+  }
+  return add_version(call, candidate, added);
 }
 
 Handled add_new_version(ApiCall& call, Candidate& candidate, const Versions& live) {
@@ -68,13 +93,14 @@ Handled add_new_version(ApiCall& call, Candidate& candidate, const Versions& liv
         Code::kIncompatible,
         fmt::format(
             "Schema being registered is incompatible with an earlier schema for subject \"{}\", at the "
-            "level {}: {}",
-            call.subject, level, fmt::join(conflicts, "; ")));
+            "level {}: {}{}",
+            call.subject, level, fmt::join(conflicts, "; "),
+            call.store.lacks_default_level() ? fmt::format(". {}", kLacksDefaultLevel) : ""));
   if (!live.empty()) candidate.inherit_from(*live.back());
   const std::optional<int32_t> known = candidate.known_id();
   TRY_ASSIGN(const int32_t id,
              known ? Refusable<int32_t>(*known) : number_after(call.store.highest_id(), "ids"));
-  return add_version(call, candidate, number, id);
+  return add_version(call, candidate, new_version(call, candidate, number, id));
 }
 
 }  // namespace
@@ -113,12 +139,14 @@ Handled register_schema(ApiCall& call) {
   TRY_ASSIGN(Candidate candidate, Candidate::read(call));
   const std::optional<int32_t> id = given_number(call, "id");
   const bool imports = mode_in_force(call.store, call.subject) == "IMPORT";
-  if (imports && id) return import_schema(call, candidate, *id);
+  const bool only_known = call.flag(kOnlyKnown);
+  if (imports && id && !only_known) return import_schema(call, candidate, *id);
   const Versions live = call.store.versions_of(call.subject, Deleted::kLeftOut);
   const Version* found = candidate.find_in(live);
-  if (found && id.value_or(found->id) == found->id &&
+  if (found && !(imports && id) && id.value_or(found->id) == found->id &&
       given_number(call, "version").value_or(found->number) == found->number)
     return registered(*found);
+  if (only_known) return refuse(Code::kNoSchema, "Schema not found");
   if (imports || id)
     return refuse(Code::kNotPermitted, fmt::format("Subject {} is not in {} mode", call.subject,
                                                    imports ? "read-write" : "import"));

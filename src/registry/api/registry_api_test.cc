@@ -92,15 +92,159 @@ TEST_F(RegistryApi, ProtobufSourceAndDescriptorAreOneSchema) {
   EXPECT_EQ(schema_in(registry_.call("GET", "/schemas/ids/2?format=stored")), printed);
 }
 
-// The first has a custom option, which its source code would lack. The second has a map before a nested message, whose index would change.
+// It has an option without a definition, which its source code would lack.
 TEST_F(RegistryApi, ADescriptorIsStoredAsItIsIfItsSourceCodeWouldDiffer) {
-  for (const std::string descriptor : {"CgF4IgoKAU06BYK1GAFh",
-                                       "CgF4IkgKAU0SFAoBbRgBIAMoCzIJLk0uTUVudHJ5GigKBk1FbnRyeRILCgNrZXkYASABK"
-                                       "AkSDQoFdmFsdWUYAiABKAk6AjgBGgMKAU4="}) {
-    const int32_t id = add(std::to_string(descriptor.size()), request_with(descriptor, "PROTOBUF"));
-    EXPECT_EQ(schema_in(registry_.call("GET", fmt::format("/schemas/ids/{}?format=serialized", id))),
-              descriptor);
+  const std::string descriptor = "CgF4IgoKAU06BYK1GAFh";
+  EXPECT_EQ(add("a", request_with(descriptor, "PROTOBUF")), 1);
+  EXPECT_EQ(schema_in(registry_.call("GET", "/schemas/ids/1?format=serialized")), descriptor);
+}
+
+TEST_F(RegistryApi, AMapEntryInFrontOfAMessageKeepsItsPosition) {
+  const auto proto = [](std::string_view text) {
+    return request_with(fmt::format("syntax = 'proto3'; message M {{ {} message N {{}} }}", text),
+                        "PROTOBUF");
+  };
+  const std::string counted = proto(
+      "repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; string value = 2; }");
+  EXPECT_EQ(add("a", proto("map<string, string> m = 1;")), 1);
+  EXPECT_EQ(add("a", counted, "?normalize=true"), 1);
+  EXPECT_EQ(add("a", counted), 2);
+  const std::string descriptor = schema_in(registry_.call("GET", "/schemas/ids/2?format=serialized"));
+  EXPECT_EQ(add("a", request_with(descriptor, "PROTOBUF"), "?normalize=true"), 2);
+  erase("a");
+  EXPECT_EQ(add("a", request_with(descriptor, "PROTOBUF")), 3);
+  const std::string served = schema_in(registry_.call("GET", "/schemas/ids/3"));
+  EXPECT_LT(served.find("message MEntry"), served.find("message N")) << served;
+}
+
+TEST_F(RegistryApi, OptionsSurviveBothConversionsAndTheirSpellingDoesNotCount) {
+  EXPECT_EQ(add("rules", request_with("package checks; import 'google/protobuf/descriptor.proto'; message "
+                                      "Rule { optional double min = 1; }"
+                                      "extend google.protobuf.FieldOptions { optional Rule rule = 5000; }",
+                                      "PROTOBUF")),
+            1);
+  const auto request = [](std::string_view text) {
+    return request_with(text, "PROTOBUF", refers_to("rules.proto", "rules"));
+  };
+  const auto with = [&](std::string_view options) {
+    return request(
+        fmt::format("syntax = 'proto3'; import 'rules.proto'; message M {{ string s = 1 [{}]; }}", options));
+  };
+  EXPECT_EQ(add("a", with("(confluent.field_meta).tags = 'PII', debug_redact = true, (checks.rule).min = 1")),
+            2);
+  EXPECT_EQ(add("a", with("(.checks.rule) = { min: 1.0 }, (confluent.field_meta) = { tags: ['PII'] }, "
+                          "debug_redact = true")),
+            2);
+  EXPECT_EQ(add("a", with("debug_redact = true, (checks.rule).min = 1")), 3);
+  const std::string descriptor = schema_in(registry_.call("GET", "/schemas/ids/2?format=serialized"));
+  EXPECT_EQ(add("a", request(descriptor)), 2);
+  erase("a");
+  EXPECT_EQ(add("a", request(descriptor)), 4);
+  EXPECT_TRUE(
+      schema_in(registry_.call("GET", "/schemas/ids/4?format=stored"))
+          .contains(
+              R"([debug_redact = true, (confluent.field_meta) = { tags: "PII" }, (checks.rule) = { min: 1 }])"));
+}
+
+TEST_F(RegistryApi, AnImportThatOnlyOptionsNeedMayBeMissing) {
+  const auto proto = [](std::string_view fields) {
+    return request_with(fmt::format("syntax = 'proto3'; import 'rules.proto'; message M {{ int32 n = 1 "
+                                    "[(checks.rule).min = 1]; {} }}",
+                                    fields),
+                        "PROTOBUF");
+  };
+  EXPECT_EQ(add("a", proto("")), 1);
+  EXPECT_EQ(add("a", proto("string s = 2;")), 2);
+  EXPECT_TRUE(
+      registry_.call("POST", "/subjects/a/versions", proto("Money m = 3;")).body.contains("rules.proto"));
+}
+
+TEST_F(RegistryApi, WhatAvrosJavaLibraryDropsDoesNotCount) {
+  EXPECT_EQ(
+      add("a",
+          request_with(
+              R"(/* licence */ {"type":"record","name":"R","namespace":"n","aliases":["n.Q"],"fields":[ // old
+      {"name":"a","doc":null,"aliases":[],"type":{"type":"array","name":"tags","doc":"//","items":{"type":"string","doc":"x"}}}]})")),
+      1);
+  EXPECT_EQ(
+      add("a",
+          request_with(
+              R"({"type":"record","name":"R","namespace":"n","aliases":["Q"],"fields":[{"name":"a","type":{"type":"array","items":"string"}}]})")),
+      1);
+  const std::string served = schema_in(registry_.call("GET", "/schemas/ids/1"));
+  EXPECT_TRUE(json::parse(served) && served.contains(R"("doc":"//")")) << served;
+}
+
+TEST_F(RegistryApi, TheLastOfARepeatedMemberCounts) {
+  EXPECT_EQ(add("a", request_with(R"({"type":"string","type":"integer"})", "JSON")), 1);
+  EXPECT_EQ(add("a", request_with(R"({"type":"integer"})", "JSON")), 1);
+  EXPECT_EQ(add("a", request_with(R"({"type":"string"})", "JSON")), -409);
+}
+
+TEST_F(RegistryApi, AUnionOfClosedEventsCanGainOneButADecimalKeepsItsScale) {
+  const auto event = [](std::string_view name) {
+    return fmt::format(
+        R"({{"type":"object","additionalProperties":false,"required":["{0}"],"properties":{{"{0}":{{}}}}}})",
+        name);
+  };
+  EXPECT_EQ(add("a", request_with(fmt::format(R"({{"oneOf":[{},{}]}})", event("x"), event("y")), "JSON")), 1);
+  EXPECT_EQ(
+      add("a",
+          request_with(fmt::format(R"({{"oneOf":[{},{},{}]}})", event("x"), event("y"), event("z")), "JSON")),
+      2);
+  EXPECT_EQ(add("b", request_with(R"({"type":"bytes","logicalType":"decimal","precision":9,"scale":2})")), 3);
+  EXPECT_EQ(add("b", request_with(R"({"type":"bytes","logicalType":"decimal","precision":9,"scale":4})")),
+            -409);
+}
+
+TEST_F(RegistryApi, AJsonSchemaMayLoosenTheseKeywordsButNotTightenThem) {
+  for (
+      const auto& [tight, loose] :
+      {std::pair{R"({"not":{"type":"number"}})", R"({"not":{"type":"integer"}})"},
+       {R"({"dependencies":{"a":["b","c"],"d":{"required":["e"]}}})", R"({"dependencies":{"a":["b"]}})"},
+       {R"({"contains":{"type":"integer"},"minContains":2})", R"({"contains":{"type":"number"}})"},
+       {R"({"unevaluatedProperties":false})", R"({"properties":{"a":{}},"unevaluatedProperties":false})"},
+       {R"({"unevaluatedItems":false})", R"({"prefixItems":[{}],"unevaluatedItems":false})"},
+       {R"({"properties":{"n1":{"type":"integer"}},"additionalProperties":false})",
+        R"({"patternProperties":{"^s":{"type":"string"},"^n":{"type":"number"}},"additionalProperties":false})"}}) {
+    registry_ = {};
+    EXPECT_EQ(add("a", request_with(tight, "JSON")), 1);
+    EXPECT_EQ(add("a", request_with(loose, "JSON")), 2) << loose;
+    EXPECT_EQ(add("b", request_with(loose, "JSON")), 2);
+    EXPECT_EQ(add("b", request_with(tight, "JSON")), -409) << tight;
   }
+}
+
+TEST_F(RegistryApi, AParameterIsObeyedOrRefused) {
+  EXPECT_EQ(add("money", request_with(avro_record(R"({"name":"units","type":"long"})", "Money"))), 1);
+  EXPECT_EQ(add("a", request_with(avro_record(R"({"name":"total","type":"Money"})"), "AVRO",
+                                  refers_to("Money", "money"))),
+            2);
+  EXPECT_TRUE(schema_in(registry_.call("GET", "/schemas/ids/2?format=resolved")).contains("units"));
+  EXPECT_EQ(error_of("GET", "/schemas/ids/2?format=other"), 422);
+  EXPECT_EQ(error_of("GET", "/schemas/ids/2?findTags=PII"), 422);
+  EXPECT_EQ(registry_.call("GET", "/schemas?aliases=false&ruleType=").status, 200);
+}
+
+// The GUID is the MD5 sum of the text.
+TEST_F(RegistryApi, AGuidFindsItsSchemaAndSurvivesAnImport) {
+  EXPECT_TRUE(registry_.call("POST", "/subjects/a/versions", request_with(R"("int")"))
+                  .body.contains("ef524ea1-b91e-7317-3d93-8ade36c1db32"));
+  EXPECT_EQ(schema_in(registry_.call("GET", "/schemas/guids/ef524ea1-b91e-7317-3d93-8ade36c1db32")),
+            R"("int")");
+  const std::string guid = "00000000-0000-0000-0000-000000000007";
+  registry_.call("PUT", "/mode/b", R"({"mode":"IMPORT"})");
+  EXPECT_EQ(add("b", request_with(R"("long")", "AVRO", {{"id", 7}, {"guid", guid}})), 7);
+  EXPECT_EQ(add("b", request_with(R"("string")", "AVRO", {{"id", 8}, {"guid", guid}})), -42205);
+  EXPECT_EQ(registry_.compacted().call("GET", "/schemas/guids/" + guid + "/ids").body,
+            R"([{"context":".","id":7}])");
+}
+
+TEST_F(RegistryApi, ASubjectsSettingLeavesTheOthersInherited) {
+  registry_.call("PUT", "/config/a", R"({"normalize":true})");
+  registry_.call("PUT", "/config", R"({"compatibility":"NONE"})");
+  EXPECT_EQ(registry_.call("GET", "/config/a").body, R"({"normalize":true})");
+  EXPECT_TRUE(registry_.call("GET", "/config/a?defaultToGlobal=true").body.contains("NONE"));
 }
 
 TEST_F(RegistryApi, NormalizeIgnoresTheOrderOfProtobufFieldsButNeverThatOfMessages) {
@@ -249,6 +393,51 @@ TEST_F(RegistryApi, ARecordThatLostItsRaceDoesNotCount) {
   EXPECT_EQ(registry_.call("GET", "/subjects").body, R"(["a"])");
 }
 
+TEST_F(RegistryApi, RedpandasTopicIsReadAtOtherOffsetsAndWithItsDeletions) {
+  append_foreign(R"({"keytype":"SCHEMA","subject":"a","version":1,"magic":1,"seq":3,"node":0})", 1,
+                 R"("int")");
+  registry_.append(
+      {R"({"keytype":"DELETE_SUBJECT","subject":"a","magic":0,"seq":5,"node":0})", R"({"subject":"a"})"});
+  append_foreign(R"({"keytype":"SCHEMA","subject":"a","version":2,"magic":1,"seq":6,"node":0})", 2,
+                 R"("long")");
+  EXPECT_EQ(registry_.call("GET", "/subjects/a/versions").body, "[2]");
+}
+
+TEST_F(RegistryApi, ATakeoverSkipsTheIdsThatCompactionMayHaveRemoved) {
+  append_foreign(RecordKey{KeyType::kSchema, "a", 1}.text(), 1, R"("int")");
+  append_foreign(RecordKey{KeyType::kSchema, "b", 1}.text(), 2, R"("long")");
+  registry_.append({RecordKey{KeyType::kSchema, "b", 1}.text(), std::nullopt});
+  registry_.append({RecordKey{KeyType::kConfig}.text(), R"({"compatibilityLevel":"FULL"})"});
+  registry_ = registry_.compacted();
+  EXPECT_GT(add("c", request_with(R"("string")")), 2);
+}
+
+TEST_F(RegistryApi, TheStrictestLevelAppliesUntilTheOldDefaultIsKnown) {
+  append_foreign(RecordKey{KeyType::kSchema, "a", 1}.text(), 1, R"("int")");
+  EXPECT_EQ(add("b", request_with(R"("string")")), 2);
+  registry_ = registry_.compacted();
+  EXPECT_EQ(add("a", request_with(R"("long")")), -409);
+  EXPECT_TRUE(problem_of(registry_.store).contains("default compatibility level"));
+  registry_.call("PUT", "/config", R"({"compatibility":"BACKWARD"})");
+  EXPECT_EQ(add("a", request_with(R"("long")")), 3);
+  EXPECT_EQ(problem_of(registry_.store), "");
+}
+
+TEST_F(RegistryApi, AnImportGivesAnErasedIdOnlyToItsOwnSchema) {
+  EXPECT_EQ(add("a", request_with(R"("int")")), 1);
+  erase("a");
+  registry_ = registry_.compacted();
+  registry_.call("PUT", "/mode", R"({"mode":"IMPORT"})");
+  EXPECT_EQ(add("a", request_with(R"("long")", "AVRO", {{"id", 1}})), -42205);
+  EXPECT_EQ(add("a", request_with(R"("int")", "AVRO", {{"id", 1}})), 1);
+}
+
+TEST_F(RegistryApi, ATopicWithASettingThatWouldLoseItsEffectIsNotTakenOver) {
+  EXPECT_EQ(registry_.call("GET", kTakeoverPath).status, 200);
+  registry_.append({RecordKey{KeyType::kConfig, "a"}.text(), R"({"defaultRuleSet":{"domainRules":[{}]}})"});
+  EXPECT_TRUE(registry_.call("GET", kTakeoverPath).body.contains("defaultRuleSet"));
+}
+
 TEST_F(RegistryApi, AnIdOfTwoSchemasIsServedBySubjectAndNotReused) {
   append_foreign(R"({"keytype":"SCHEMA","subject":"b","version":1,"magic":1})", 1, R"("int")");
   append_foreign(R"({"keytype":"SCHEMA","subject":"c","version":1,"magic":1})", 1, R"("long")");
@@ -287,6 +476,7 @@ TEST_F(RegistryApi, ATopicWithContextsIsNotServed) {
   const std::string key = R"({"keytype":"SCHEMA","subject":":.other:a","version":1,"magic":1})";
   append_foreign(key, 1, R"("int")");
   EXPECT_EQ(error_of("GET", "/schemas/ids/1"), 50001);
+  EXPECT_EQ(error_of("GET", kTakeoverPath), 409);
   registry_.append({key, std::nullopt});
   EXPECT_EQ(error_of("GET", "/schemas/ids/1"), 40403);
 }

@@ -17,11 +17,19 @@ struct ApiRequest {
 };
 
 enum class Work {
-  kLookup,  // takes microseconds, so a lane may do it
-  kRead,    // may parse schemas, or list all of them
-  kWrite,   // may return records. The store must not change until they are appended
+  kRead,   // may parse a schema
+  kCheck,  // may compare schemas, or list all of them
+  kWrite,  // may return records. The store must not change until they are appended
 };
-Work work_of(const Store& store, const ApiRequest& request);
+Work work_of(const ApiRequest& request);
+// It takes microseconds, so a lane may serve it.
+bool is_lookup(const Store& store, const ApiRequest& request);
+// For a registration: the target of a read that succeeds in its place if the subject has the schema. Otherwise empty.
+std::string target_if_known(const ApiRequest& request);
+
+inline constexpr std::string_view kTakeoverPath =
+    "/moldau/takeover";  // HTTP 409: the topic cannot be taken over
+inline constexpr std::string_view kValidationPath = "/moldau/validation/";  // an id or a GUID follows
 
 struct Outcome {
   int status = 200;

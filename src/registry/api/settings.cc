@@ -26,20 +26,14 @@ std::optional<std::string> one_of(std::span<const std::string_view> names, const
   return std::ranges::count(names, name) > 0 ? std::optional(std::move(name)) : std::nullopt;
 }
 
-// Of the subject itself, without what it inherits.
 json::Object stored_config(const ApiCall& call) {
-  const json::Value stored = call.store.setting(KeyType::kConfig, call.subject);
-  json::Object config;
-  if (stored.is_object())
-    for (const auto& member : stored.get_object())
-      if (!member.value().is_null() && member.key() != "subject")
-        config.emplace(member.key(), member.value());
-  return config;
+  return own_config(call.store.setting(KeyType::kConfig, call.subject));
 }
 
 json::Object described_config(const ApiCall& call) {
   json::Object config = stored_config(call);
-  config[kLevelMember] = level_in_force(call.store, call.subject);
+  if (call.subject.empty() || call.flag("defaultToGlobal"))
+    config[kLevelMember] = level_in_force(call.store, call.subject);
   return config;
 }
 
@@ -74,9 +68,20 @@ Refusable<void> change_config_member(std::string_view name, const json::Value& v
 
 }  // namespace
 
+json::Object own_config(const json::Value& stored) {
+  json::Object config;
+  if (stored.is_object())
+    for (const auto& member : stored.get_object())
+      if (!member.value().is_null() && member.key() != "subject")
+        config.emplace(member.key(), member.value());
+  return config;
+}
+
+// The strictest level accepts no change that the old registry would have refused.
 std::string level_in_force(const Store& store, std::string_view subject) {
   const json::Value level = member_in_force(store, KeyType::kConfig, subject, kLevelMember);
-  return one_of(kCompatibilityLevels, &level).value_or("BACKWARD");
+  return one_of(kCompatibilityLevels, &level)
+      .value_or(store.lacks_default_level() ? "FULL_TRANSITIVE" : "BACKWARD");
 }
 
 bool normalizes(const Store& store, std::string_view subject) {
@@ -108,7 +113,7 @@ Handled get_config(ApiCall& call) {
 Handled put_config(ApiCall& call) {
   TRY(call.require(authorizer::AclOperation::kAlterConfigs));
   TRY(require_writable(call));
-  json::Object config = described_config(call);  // Karapace cannot read a record without a level
+  json::Object config = stored_config(call);
   json::Object changed;
   for (const auto& member : call.body.get_object())
     if (!member.value().is_null()) TRY(change_config_member(member.key(), member.value(), changed));

@@ -49,14 +49,14 @@ HostedStore::HostedStore(Parts parts, const ShardIdentity& identity)
 
 void HostedStore::execute(ShardOperation& operation, ports::RegistryCall call, Permissions permissions,
                           Reply reply) {
-  const Work work = work_of(store_, {call.method, call.target, call.body});
   Job job{std::make_shared<const ports::RegistryCall>(std::move(call)), std::move(permissions),
           std::move(reply)};
-  if (work == Work::kLookup) {
+  const ApiRequest request{job.call->method, job.call->target, job.call->body};
+  if (is_lookup(store_, request)) {
     Outcome outcome = serve_call(store_, job.permissions, *job.call);
-    return finish(operation, std::move(job), std::move(outcome));
+    return finish(operation, std::move(job), std::move(outcome), {});
   }
-  Queue& queue = work == Work::kWrite ? writes_ : reads_;
+  Queue& queue = queues_[work_of(request)];
   if (queue.size() >= kMaxQueuedJobs)
     return operation.respond<ports::RegistryReply>(
         std::move(job.reply),
@@ -69,28 +69,29 @@ void HostedStore::start_first(ShardOperation& operation, Queue& queue) {
   const Job& first = queue.front();
   p_.runtime.pool().call(
       lane_,
-      [store = store_, permissions = first.permissions, call = first.call] {
-        return serve_call(store, permissions, *call);
+      [store = store_, permissions = first.permissions, call = first.call]() mutable {
+        Outcome outcome = serve_call(store, permissions, *call);
+        for (const CoordinatorRecord& record : outcome.records) store.replay_next(record);
+        return std::pair(std::move(outcome), std::move(store));
       },
-      [this, &queue, later = operation.scheduler()](Outcome outcome) {
-        later([this, &queue, outcome = std::move(outcome)](ShardOperation& next) mutable {
+      [this, &queue, later = operation.scheduler()](std::pair<Outcome, Store> served) {
+        later([this, &queue, served = std::move(served)](ShardOperation& next) mutable {
           Job job = std::move(queue.front());
           queue.pop_front();
-          finish(next, std::move(job), std::move(outcome));
+          finish(next, std::move(job), std::move(served.first), std::move(served.second));
           if (!queue.empty()) start_first(next, queue);
         });
       });
 }
 
-void HostedStore::finish(ShardOperation& operation, Job job, Outcome outcome) {
+void HostedStore::finish(ShardOperation& operation, Job job, Outcome outcome, Store after) {
   if (outcome.records.empty()) {
     if (p_.audit && outcome.is_denial()) p_.audit->write_or_count(audit_of(*job.call, outcome));
     return operation.respond<ports::RegistryReply>(
         std::move(job.reply), ports::RegistryReply{outcome.status, std::move(outcome.body)});
   }
   // Followers and mirrors fetch a batch of any size, and one schema may exceed the default of max.message.bytes.
-  const ErrorCode refused =
-      operation.append({.records = std::move(outcome.records), .replay = true, .any_size = true});
+  const ErrorCode refused = operation.append({.records = std::move(outcome.records), .any_size = true});
   if (refused == ErrorCode::kNotLeaderOrFollower || refused == ErrorCode::kNotEnoughReplicas)
     return operation.respond<ports::RegistryReply>(std::move(job.reply), fail(refused));
   if (refused != ErrorCode::kNone)
@@ -98,6 +99,7 @@ void HostedStore::finish(ShardOperation& operation, Job job, Outcome outcome) {
         std::move(job.reply),
         reply_of({Code::kStoreError,
                   fmt::format("The change cannot be written to _schemas: {}", error_name(refused))}));
+  store_ = std::move(after);
   record_at_.reset();
   report_problem();
   audit::Event event = audit_of(*job.call, outcome);
@@ -143,19 +145,18 @@ void HostedStore::on_loaded(ShardOperation& operation, const ImageChange& change
 
 // The append fails while too few replicas are in sync.
 void HostedStore::on_deadline(ShardOperation& operation) {
-  const ErrorCode refused = operation.append(
-      {.records = {highest_id_record(store_.highest_id(), store_.suspension())}, .replay = true});
+  const ErrorCode refused = operation.append({.records = {summary_record(store_.summary())}, .replay = true});
   record_at_ = refused == ErrorCode::kNone ? std::nullopt : std::optional(operation.now().now + kRecordRetry);
 }
 
 void HostedStore::suspend(std::string_view reason) {
-  const CoordinatorRecord record = highest_id_record(store_.highest_id(), reason);
-  store_.replay(record.key, record.value, loaded_end_);
+  store_.replay_next(summary_record({store_.highest_id(), reason, store_.lacks_default_level()}));
 }
 
 void HostedStore::on_unloaded() {
-  for (Queue* queue : {&reads_, &writes_})
-    for (Job& job : std::exchange(*queue, {})) job.reply(fail(ErrorCode::kNotCoordinator));
+  p_.versions = -1;
+  for (auto& [work, queue] : queues_)
+    for (Job& job : std::exchange(queue, {})) job.reply(fail(ErrorCode::kNotCoordinator));
   p_.on_problem("");
 }
 
@@ -163,9 +164,7 @@ void HostedStore::on_unloaded() {
 
 void HostedStore::warn_of_foreign_records() const {
   std::set<int32_t> ambiguous;
-  size_t guids = 0;
   for (const Version* version : store_.versions_with_prefix("", Deleted::kIncluded)) {
-    if (!version->guid.empty()) ++guids;
     if (ambiguous.size() < kMaxNamedIds &&
         version->schema->fingerprint != store_.first_with_id(version->id)->schema->fingerprint)
       ambiguous.insert(version->id);
@@ -175,16 +174,10 @@ void HostedStore::warn_of_foreign_records() const {
                                                      "schemas: {}. A lookup gets the schema of the subject "
                                                      "that it names, or else of the first subject",
                                                      fmt::join(ambiguous, ", ")));
-  if (guids > 0)
-    p_.runtime.logger().warn(
-        "registry",
-        fmt::format(
-            "{} versions in _schemas have a GUID, which this registry cannot look up. Records that carry a "
-            "GUID in place of an id cannot be decoded",
-            guids));
 }
 
 void HostedStore::report_problem() {
+  p_.versions = static_cast<int64_t>(store_.version_count());
   std::string problem = escape_controls(problem_of(store_));
   if (problem == problem_) return;
   problem_ = problem;

@@ -2,12 +2,15 @@
 //
 // Invariants
 //   OneWriter      one write is planned at a time, and appended before the next is planned. So a plan sees the state that it changes
-//   LaneStaysFree  schemas are parsed and compared in the pool, on a copy of the store
+//   LaneStaysFree  schemas are parsed and compared in the pool, on a copy of the store, which also replays a write
+//   ReadsGoFirst   each kind of Work has its own queue, so a slow check delays no read
 //   LossSuspends   if the log may have lost its end, no id is given out until an operator has set the next one
 //
 // Owner: the partition's lane.
 #pragma once
+#include <atomic>
 #include <deque>
+#include <map>
 
 #include "coordinator/runtime/shard.h"
 #include "io/runtime.h"
@@ -26,6 +29,7 @@ class HostedStore final : public Shard {
     io::Runtime& runtime;
     audit::AuditLog* audit;                       // may be null
     std::function<void(std::string)> on_problem;  // gets each new result of problem_of(), on the lane
+    std::atomic<int64_t>& versions;               // for the metrics; -1 while this broker does not lead
   };
   using Reply = ShardReply<ports::RegistryReply>;
 
@@ -52,7 +56,7 @@ class HostedStore final : public Shard {
   using Queue = std::deque<Job>;  // its first job is in the pool
 
   void start_first(ShardOperation& operation, Queue& queue);
-  void finish(ShardOperation& operation, Job job, Outcome outcome);
+  void finish(ShardOperation& operation, Job job, Outcome outcome, Store after);
   void suspend(std::string_view reason);
   void warn_of_foreign_records() const;
   void report_problem();
@@ -62,7 +66,7 @@ class HostedStore final : public Shard {
   const Offset loaded_end_;
   Store store_;
   Offset replayed_end_{0};
-  Queue reads_, writes_;
+  std::map<Work, Queue> queues_;
   std::optional<Instant> record_at_;  // set while the log lacks the highest id or the suspension
   std::string problem_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "metadata/schemas_topic.h"
+#include "ports/metrics.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau::registry {
@@ -28,7 +29,7 @@ Registry::Registry(Parts parts)
       shards_({p_.runtime, p_.partitions, p_.self, std::string(kSchemasTopic), "", {}},
               [this](const ShardIdentity& identity) {
                 return std::make_unique<HostedStore>(
-                    HostedStore::Parts{p_.runtime, p_.audit, setter_of(of_shard_)}, identity);
+                    HostedStore::Parts{p_.runtime, p_.audit, setter_of(of_shard_), versions_}, identity);
               }),
       router_({{{lane_, p_.peers, [this] { return &p_.images.current(lane_); }, p_.inter_broker_listener,
                  fmt::format("broker-{}-registry", p_.self.value)},
@@ -39,8 +40,12 @@ Registry::Registry(Parts parts)
                p_.may_turn_on,
                [this](ports::RegistryCall call, Done done) { serve_here(std::move(call), std::move(done)); },
                setter_of(of_takeover_)}) {
-  for (size_t i = 0; i < p_.partitions.lanes(); ++i)
+  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     standbys_.push_back(std::make_unique<StandbyStore>(p_.runtime, p_.partitions.lane(i)));
+    p_.partitions.lane(i).host()->check_schemas = [this](std::shared_ptr<const SchemaRules> rules) {
+      return std::make_shared<BatchCheck>(schemas_, std::move(rules));
+    };
+  }
 }
 
 void Registry::clear_standbys() {
@@ -61,7 +66,7 @@ void Registry::apply(const ImageChange& change) {
     shards_.apply(change);
   else if (follows_topic_)
     shards_.apply({std::make_shared<const ClusterImage>(), change.delta});
-  follows_topic_ = is_on;
+  if (!std::exchange(follows_topic_, is_on) && is_on) clear_standbys();
   const bool stands_by = is_standby(*change.image);
   if (std::exchange(was_standby_, stands_by) && !stands_by) clear_standbys();
   const bool is_due = p_.may_turn_on && !is_on && !stands_by && change.image->topic(kSchemasTopic) != nullptr;
@@ -75,7 +80,10 @@ void Registry::start() {
 
 void Registry::close() {
   has_started_ = false;
-  lane_.run([this] { router_.close(); });
+  lane_.run([this] {
+    schemas_.close();
+    router_.close();
+  });
   shards_.close([] {});
   clear_standbys();
 }
@@ -86,16 +94,39 @@ std::vector<std::string> Registry::problems() const {
   return messages;
 }
 
+void Registry::add_metrics(metrics::Registry& registry) const {
+  registry.add([this](const metrics::Scrape& /*scrape*/) -> metrics::Writer {
+    return [this, problems = problems().size()](metrics::PrometheusText& out) {
+      constexpr std::string_view kResults[] = {"served", "refused", "failed"};
+      out.family("moldau_registry_requests_total", "counter",
+                 "requests to the schema registry that this broker has received");
+      for (size_t i = 0; i < responses_.size(); ++i)
+        out.sample().label("result", kResults[i]).value(responses_[i].load());
+      out.family("moldau_registry_problems", "gauge",
+                 "problems of the schema registry that need an operator");
+      out.sample().value(problems);
+      out.family("moldau_registry_versions", "gauge", "versions of schemas, on the leader of _schemas");
+      if (const int64_t versions = versions_; versions >= 0) out.sample().value(versions);
+    };
+  });
+}
+
 void Registry::execute(ports::RegistryCall call, Done done) {
   lane_.run([this, call = std::move(call), done = std::move(done)]() mutable {
-    call.is_forwarded ? serve_here(std::move(call), std::move(done))
-                      : router_.route(std::move(call), std::move(done));
+    if (call.is_forwarded) return serve_here(std::move(call), std::move(done));
+    router_.route(
+        std::move(call), [this, done = std::move(done)](Result<ports::RegistryReply> reply) mutable {
+          ++responses_[reply->status < 400 ? 0 : reply->status < 500 || reply->status == 501 ? 1 : 2];
+          done(std::move(reply));
+        });
   });
 }
 
 void Registry::serve_here(ports::RegistryCall call, Done done) {
   Permissions permissions = call.client ? p_.permissions_of(lane_, *call.client) : Permissions();
-  if (const ClusterImage& image = p_.images.current(lane_); is_standby(image)) {
+  const ClusterImage& image = p_.images.current(lane_);
+  if (is_standby(image) ||
+      (call.target == kTakeoverPath && !is_registry_on(image) && image.topic(kSchemasTopic))) {
     const TopicPartition schemas{image.topic(kSchemasTopic)->id, PartitionId(0)};
     const size_t lane = p_.partitions.lane_of(schemas);
     Done back = [&home = lane_, done = std::move(done)](Result<ports::RegistryReply> reply) mutable {

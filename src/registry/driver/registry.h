@@ -7,6 +7,11 @@
 #include "registry/driver/hosted_store.h"
 #include "registry/driver/registry_router.h"
 #include "registry/driver/standby_store.h"
+#include "registry/validation/schema_cache.h"
+
+namespace moldau::metrics {
+class Registry;
+}
 
 namespace moldau::registry {
 
@@ -34,6 +39,7 @@ class Registry final : public ports::RegistryPort {
   void start();  // the broker is running
   void close();
   std::vector<std::string> problems() const;  // for the health check
+  void add_metrics(metrics::Registry& registry) const;
 
   void execute(ports::RegistryCall call, Done done) override;
 
@@ -44,7 +50,9 @@ class Registry final : public ports::RegistryPort {
 
   const Parts p_;
   io::Lane& lane_;
-  std::string of_shard_, of_takeover_;  // problems; empty: none
+  std::string of_shard_, of_takeover_;                // problems; empty: none
+  std::array<std::atomic<uint64_t>, 3> responses_{};  // served, refused, failed
+  std::atomic<int64_t> versions_ = -1;
   bool has_started_ = false;
   bool follows_topic_ = false;
   bool is_takeover_due_ = false;
@@ -52,6 +60,7 @@ class Registry final : public ports::RegistryPort {
   std::vector<std::unique_ptr<StandbyStore>> standbys_;  // by lane
   CoordinatorRuntime<HostedStore> shards_;
   RegistryRouter router_;
+  SchemaCache schemas_{lane_, p_.runtime.pool(), std::bind_front(&RegistryRouter::route, &router_)};
 };
 
 }  // namespace moldau::registry

@@ -50,12 +50,26 @@ ports::Kept<protocol::CallRegistryRequest> forwarded_request(const ports::Regist
 }  // namespace
 
 RegistryRouter::RegistryRouter(Parts parts)
-    : p_(std::move(parts)), lane_(p_.takeover.links.lane), takeover_(p_.takeover) {}
+    : p_(std::move(parts)),
+      lane_(p_.takeover.links.lane),
+      takeover_(p_.takeover, std::bind_front(&RegistryRouter::ask_leader, this)) {}
 
 void RegistryRouter::route(ports::RegistryCall call, Done done) {
   if (!lifetime_.watch().alive()) return;
   if (call.method == "DELETE") cache_ = {};
-  attempt({std::move(call), std::move(done), lane_.clock().now() + kRoutingPatience});
+  const Instant deadline = lane_.clock().now() + kRoutingPatience;
+  std::string if_known = target_if_known({call.method, call.target, call.body});
+  if (if_known.empty()) return attempt({std::move(call), std::move(done), deadline});
+  // Each producer registers its schemas when it starts, and must not wait behind the check of a new one.
+  ports::RegistryCall first = call;
+  first.target = std::move(if_known);
+  attempt({std::move(first),
+           [this,
+            second = Pending{std::move(call), std::move(done)}](Result<ports::RegistryReply> reply) mutable {
+             second.deadline = lane_.clock().now() + kRoutingPatience;
+             reply->status == 404 ? attempt(std::move(second)) : second.done(std::move(reply));
+           },
+           deadline});
 }
 
 void RegistryRouter::set_takeover_due(bool is_due) {
@@ -96,48 +110,50 @@ void RegistryRouter::attempt(Pending pending) {
     return retry_later(std::move(pending), takeover_.obstacle().empty() ? "The schema registry is starting."
                                                                         : takeover_.obstacle());
   }
-  const BrokerId leader = topic->partition(PartitionId(0))->leader;
-  if (leader != p_.self) {
-    const auto& cached = fresh_cache().bodies;
-    if (const auto found = cached.find(cache_key(pending.call)); found != cached.end())
-      return pending.done(ports::RegistryReply{200, found->second});
-    if (net::address_of(image(), leader, p_.takeover.links.listener))
-      return forward(leader, std::move(pending));
-    return retry_later(std::move(pending), "The topic _schemas has no leader.");
-  }
-  ports::RegistryCall copy = pending.call;
-  p_.serve_here(
-      std::move(copy),
-      lifetime_.guard([this, pending = std::move(pending)](Result<ports::RegistryReply> reply) mutable {
-        if (reply) return pending.done(std::move(reply));
-        retry_later(std::move(pending), reply.error().message);
-      }));
+  std::string key = leader() == p_.self ? "" : cache_key(pending.call);
+  if (const auto found = fresh_cache().bodies.find(key); found != cache_.bodies.end())
+    return pending.done(ports::RegistryReply{200, found->second});
+  const ports::RegistryCall call = pending.call;
+  ask_leader(call, [this, key = std::move(key),
+                    pending = std::move(pending)](Result<ports::RegistryReply> reply) mutable {
+    if (!reply && reply.error().code == ErrorCode::kNetworkException && !is_repeatable(pending.call))
+      return pending.done(unknown_outcome());
+    if (!reply) return retry_later(std::move(pending), reply.error().message);
+    if (!key.empty() && reply->status == 200 && fresh_cache().bytes < kMaxCacheBytes) {
+      cache_.bytes += key.size() + reply->body.size();
+      cache_.bodies.emplace(std::move(key), reply->body);
+    }
+    pending.done(std::move(reply));
+  });
 }
 
-void RegistryRouter::forward(BrokerId leader, Pending pending) {
-  net::BrokerLink& link =
-      links_.try_emplace({leader, pending.call.method == "GET"}, p_.takeover.links, leader).first->second;
-  auto request = forwarded_request(pending.call);
-  ports::ask(link, std::move(request), kForwardTimeout,
-             [this, leader, pending = std::move(pending)](
-                 const Result<ports::Replied<protocol::CallRegistryResponse>>& response) mutable {
-               if (!response && !is_repeatable(pending.call)) return pending.done(unknown_outcome());
-               if (!response)
-                 return retry_later(
-                     std::move(pending),
-                     fmt::format("Broker {}, which leads _schemas, does not respond.", leader.value));
-               const protocol::CallRegistryResponse& message = response->message;
-               if (const auto error = static_cast<ErrorCode>(message.error_code); error != ErrorCode::kNone)
-                 return retry_later(std::move(pending),
-                                    std::string(message.error_message.value_or(error_name(error))));
-               ports::RegistryReply reply{message.status, std::string(as_text(message.body))};
-               if (std::string key = cache_key(pending.call);
-                   !key.empty() && reply.status == 200 && fresh_cache().bytes < kMaxCacheBytes) {
-                 cache_.bytes += key.size() + reply.body.size();
-                 cache_.bodies.emplace(std::move(key), reply.body);
-               }
-               pending.done(std::move(reply));
-             });
+BrokerId RegistryRouter::leader() const {
+  return image().topic(kSchemasTopic)->partition(PartitionId(0))->leader;
+}
+
+void RegistryRouter::ask_leader(const ports::RegistryCall& call, Done done) {
+  if (leader() == p_.self) return p_.serve_here(call, lifetime_.guard(std::move(done)));
+  if (net::address_of(image(), leader(), p_.takeover.links.listener))
+    return forward(leader(), call, std::move(done));
+  done(fail(ErrorCode::kNotCoordinator, "The topic _schemas has no leader."));
+}
+
+void RegistryRouter::forward(BrokerId leader, const ports::RegistryCall& call, Done done) {
+  const Work work = work_of({call.method, call.target, call.body});
+  net::BrokerLink& link = links_.try_emplace({leader, work}, p_.takeover.links, leader).first->second;
+  ports::ask(
+      link, forwarded_request(call), kForwardTimeout,
+      [leader, done = std::move(done)](
+          const Result<ports::Replied<protocol::CallRegistryResponse>>& response) mutable {
+        if (!response)
+          return done(fail(ErrorCode::kNetworkException,
+                           fmt::format("Broker {}, which leads _schemas, does not respond.", leader.value)));
+        const protocol::CallRegistryResponse& message = response->message;
+        if (const auto error = static_cast<ErrorCode>(message.error_code); error != ErrorCode::kNone)
+          return done(fail(ErrorCode::kNotCoordinator,
+                           std::string(message.error_message.value_or(error_name(error)))));
+        done(ports::RegistryReply{message.status, std::string(as_text(message.body))});
+      });
 }
 
 void RegistryRouter::retry_later(Pending pending, std::string cause) {

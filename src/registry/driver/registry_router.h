@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "ports/registry.h"
+#include "registry/api/routes.h"
 #include "registry/driver/takeover.h"
 
 namespace moldau::registry {
@@ -49,15 +50,17 @@ class RegistryRouter {
   const ClusterImage& image() const { return *p_.takeover.links.image(); }
   void continue_takeover();
   void attempt(Pending pending);
-  void forward(BrokerId leader, Pending pending);
+  // An error with NETWORK_EXCEPTION: the leader may have served the call.
+  void ask_leader(const ports::RegistryCall& call, Done done);
+  void forward(BrokerId leader, const ports::RegistryCall& call, Done done);
+  BrokerId leader() const;
   void retry_later(Pending pending, std::string cause);
   IdCache& fresh_cache();
 
   const Parts p_;
   io::Lane& lane_;
   Takeover takeover_;
-  std::map<std::pair<BrokerId, bool>, net::BrokerLink>
-      links_;  // true: for GET, which should not wait behind a slow check
+  std::map<std::pair<BrokerId, Work>, net::BrokerLink> links_;  // so that no read waits behind a slow check
   std::vector<Pending> waiting_;
   io::Timer retry_timer_, takeover_timer_;
   IdCache cache_;

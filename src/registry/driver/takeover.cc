@@ -8,6 +8,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/update_features.h"
+#include "registry/api/routes.h"
 
 namespace moldau::registry {
 namespace {
@@ -54,7 +55,7 @@ void Takeover::advance() {
   is_busy_ = true;
   const ClusterImage& image = *p_.links.image();
   if (const Status able = check_brokers(image); !able) return end_step(able);
-  image.topic(kSchemasTopic) ? check_old_registry() : create_topic();
+  image.topic(kSchemasTopic) ? check_records() : create_topic();
 }
 
 void Takeover::close() {
@@ -87,6 +88,25 @@ void Takeover::create_topic() {
                                "offsets.topic.replication.factor to at most the number of brokers.";
                          end_step(outcome);
                        }));
+}
+
+// The leader first has to load the topic. That is no obstacle unless it takes long.
+void Takeover::check_records() {
+  ask_leader_(
+      {.method = "GET", .target = std::string(kTakeoverPath)},
+      lifetime_.guard([this](const Result<ports::RegistryReply>& reply) {
+        const Instant now = p_.links.lane.clock().now();
+        if (!reply) {
+          unread_since_ = unread_since_.value_or(now);
+          if (now - *unread_since_ >= kStepTimeout) return end_step(std::unexpected(reply.error()));
+          is_busy_ = false;
+          return;
+        }
+        unread_since_.reset();
+        if (reply->status == 200) return check_old_registry();
+        const json::Value refusal = json::parse(reply->body).value_or(nullptr);
+        end_step(invalid_request(std::string(json::as_string(json::find(&refusal, "message")).value_or(""))));
+      }));
 }
 
 void Takeover::check_old_registry() {

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "formats/serde/schema_name.h"
+#include "registry/store/guid.h"
+
 namespace moldau::registry {
 namespace {
 
@@ -32,7 +35,7 @@ Result<RecordKey> read_record_key(const json::Value& key) {
 
 CoordinatorRecord version_record(const Version& version) {
   json::Object value{{"subject", version.subject}, {"version", version.number}, {"id", version.id}};
-  if (!version.guid.empty()) value["guid"] = version.guid;
+  if (version.guid != guid_of(*version.schema)) value["guid"] = guid_text(version.guid);
   write_schema_members(*version.schema, value);
   value["deleted"] = version.is_deleted;
   return {RecordKey{KeyType::kSchema, version.subject, version.number}.text(), json::serialize(value)};
@@ -43,9 +46,15 @@ CoordinatorRecord subject_deletion_record(const std::string& subject, int32_t la
           json::serialize(json::Object{{"subject", subject}, {"version", last_version}})};
 }
 
-CoordinatorRecord highest_id_record(int32_t highest_id, std::string_view suspension) {
-  json::Object value{{"highestId", highest_id}};
-  if (!suspension.empty()) value["suspension"] = suspension;
+CoordinatorRecord erased_id_record(int32_t id, Uuid guid) {
+  return {json::serialize(json::Object{{"keytype", "NOOP"}, {"magic", 0}, {"erasedId", id}}),
+          json::serialize(json::Object{{"erasedId", id}, {"guid", guid_text(guid)}})};
+}
+
+CoordinatorRecord summary_record(const Summary& summary) {
+  json::Object value{{"highestId", summary.highest_id}};
+  if (!summary.suspension.empty()) value["suspension"] = summary.suspension;
+  if (summary.lacks_default_level) value["lacksDefaultLevel"] = true;
   return {RecordKey{KeyType::kNoop}.text(), json::serialize(value)};
 }
 

@@ -4,7 +4,8 @@
 //   DELETE_SUBJECT  softly deletes a subject's versions up to a number
 //   CLEAR_SUBJECT   forgets softly deleted versions; only Confluent's registry writes it
 //   CONFIG, MODE    the settings of a subject, or the global ones
-//   NOOP            other registries skip it. Ours ends each batch with one, which holds the highest id
+//   NOOP            other registries skip it. Ours ends each batch with one, which holds the highest id. One with
+//                   `erasedId` in its key says that this id was deleted permanently
 #pragma once
 #include <optional>
 #include <string>
@@ -29,7 +30,14 @@ Result<RecordKey> read_record_key(const json::Value& key);
 
 CoordinatorRecord version_record(const Version& version);
 CoordinatorRecord subject_deletion_record(const std::string& subject, int32_t last_version);
-// `suspension` is empty, or says why no id may be given out.
-CoordinatorRecord highest_id_record(int32_t highest_id, std::string_view suspension);
+CoordinatorRecord erased_id_record(int32_t id, Uuid guid);
+
+// What each batch ends with.
+struct Summary {
+  int32_t highest_id = 0;
+  std::string_view suspension;  // empty, or why no id may be given out
+  bool lacks_default_level = false;
+};
+CoordinatorRecord summary_record(const Summary& summary);
 
 }  // namespace moldau::registry

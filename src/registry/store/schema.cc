@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/quote.h"
 #include "formats/avro/normal_form.h"
 #include "formats/codec/json_text.h"
@@ -15,9 +16,8 @@ namespace {
 
 Result<std::string> normal_form_of(const Schema& schema) {
   if (schema.type == SchemaType::kAvro) return avro::normal_form({.root = {.text = schema.text}});
-  if (schema.type == SchemaType::kProtobuf)
-    return proto::normal_form(schema.text, proto::FieldOrder::kIgnored);
-  TRY_ASSIGN(const json::Value document, json::parse(schema.text, kMaxSchemaDepth));
+  if (schema.type == SchemaType::kProtobuf) return proto::rough_form(schema.text);
+  TRY_ASSIGN(const json::Value document, parse_schema_json(schema.text));
   return json::serialize(sorted_json(document));
 }
 
@@ -29,7 +29,7 @@ const json::Value* find_given(const json::Value& object, std::string_view name) 
 Result<SchemaType> read_type(const json::Value* name) {
   if (!name || json::as_string(name) == "") return SchemaType::kAvro;
   for (const SchemaType type : {SchemaType::kAvro, SchemaType::kProtobuf, SchemaType::kJson})
-    if (json::as_string(name) == type_name(type)) return type;
+    if (upper_case(json::as_string(name).value_or("")) == type_name(type)) return type;
   return invalid_request(fmt::format("schemaType is {}, not AVRO, PROTOBUF or JSON", describe_json(*name)));
 }
 

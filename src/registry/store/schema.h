@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/json/json.h"
+#include "base/uuid.h"
 #include "formats/codec/codec.h"
 
 namespace moldau::registry {
@@ -18,7 +19,8 @@ struct Reference {
   auto operator<=>(const Reference&) const = default;
 };
 
-// Of the type, the normal form and the references. Texts that differ only in their spelling have the same one.
+// Of the type, the normal form and the references. Texts that differ only in their spelling have the same one. Protobuf has a rough
+// form here, so its schemas with one fingerprint can still differ.
 using Fingerprint = std::array<uint8_t, 32>;
 
 struct Schema {
@@ -28,10 +30,6 @@ struct Schema {
   std::string metadata;  // a JSON object, or empty
   std::string rule_set;  // likewise
   Fingerprint fingerprint{};
-
-  bool is_same_as(const Schema& other) const {
-    return fingerprint == other.fingerprint && metadata == other.metadata && rule_set == other.rule_set;
-  }
 };
 
 struct Version {
@@ -39,7 +37,7 @@ struct Version {
   int32_t number = 0;
   int32_t id = 0;
   std::shared_ptr<const Schema> schema;
-  std::string guid;         // only from another registry's records
+  Uuid guid{};              // the same for all versions with one id
   bool is_deleted = false;  // softly: its id still finds the schema
 };
 

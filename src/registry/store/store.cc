@@ -1,9 +1,12 @@
 #include "registry/store/store.h"
-#include "formats/codec/json_text.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+
+#include "formats/codec/json_text.h"
+#include "formats/serde/schema_name.h"
+#include "registry/store/guid.h"
 
 namespace moldau::registry {
 namespace {
@@ -12,9 +15,20 @@ bool is_wanted(const Version& version, Deleted deleted) {
   return !version.is_deleted || deleted == Deleted::kIncluded;
 }
 
-// Redpanda's writers put the offset that they expect into the key. A record at another offset has lost a race, and does not count.
-bool has_lost_race(const json::Value& key, Offset offset) {
-  return json::as_integer<int64_t>(json::find(&key, "seq")).value_or(offset.value) != offset.value;
+std::optional<Uuid> guid_in(const json::Value& value) {
+  return parse_guid(json::as_string(json::find(&value, "guid")).value_or(""));
+}
+
+// The entries whose key begins with `first`.
+Versions versions_under(const auto& index, const auto& first, Deleted deleted) {
+  Versions found;
+  index.for_each_from(std::tuple(first, std::tuple<std::string_view, int32_t>()),
+                      [&](const auto& key, const auto& version) {
+                        if (std::get<0>(key) != first) return false;
+                        if (is_wanted(*version, deleted)) found.push_back(version.get());
+                        return true;
+                      });
+  return found;
 }
 
 }  // namespace
@@ -22,12 +36,22 @@ bool has_lost_race(const json::Value& key, Offset offset) {
 // ---- replay
 
 void Store::replay(std::string_view key, std::optional<std::string_view> value, Offset offset) {
-  if (const Status applied = apply(key, value, offset); !applied)
+  missing_records_ += std::max<int64_t>(offset - next_offset_, 0);
+  next_offset_ = offset + int64_t{1};
+  if (const Status applied = apply(key, value); !applied)
     suspension_ =
         fmt::format("the record at offset {} cannot be read: {}", offset.value, applied.error().message);
 }
 
-Status Store::apply(std::string_view key_text, std::optional<std::string_view> value_text, Offset offset) {
+// Redpanda's writers put the offset that they expect into the key, and only the first record with that number counts. A copy of the
+// topic has other offsets, so the numbers are compared with each other.
+bool Store::has_lost_race(const json::Value& key) {
+  const auto sequence = json::as_integer<int64_t>(json::find(&key, "seq"));
+  if (!sequence) return false;
+  return std::exchange(last_sequence_, std::max(last_sequence_, *sequence)) >= *sequence;
+}
+
+Status Store::apply(std::string_view key_text, std::optional<std::string_view> value_text) {
   TRY_ASSIGN(const json::Value key_members, json::parse(key_text));
   TRY_ASSIGN(const RecordKey key, read_record_key(key_members));
   if (key.type == KeyType::kOther) return {};
@@ -43,15 +67,18 @@ Status Store::apply(std::string_view key_text, std::optional<std::string_view> v
     const Version* known =
         key.type == KeyType::kSchema ? version(key.subject, key.version, Deleted::kIncluded) : nullptr;
     if (known) erase(*known);
+    if (!known && key.type == KeyType::kSchema) ++missing_records_;
     return {};
   }
-  if (has_lost_race(key_members, offset)) return {};
   TRY_ASSIGN(const json::Value value, json::parse(*value_text, kMaxSchemaDepth));
+  highest_id_ = std::max(highest_id_, json::as_integer<int32_t>(json::find(&value, "id")).value_or(0));
+  if (has_lost_race(key_members)) return {};
   switch (key.type) {
     case KeyType::kSchema: return apply_version(key, value);
-    case KeyType::kNoop: apply_highest_id(value); break;
-    case KeyType::kDeleteSubject:
-      apply_subject_deletion(key, json::as_integer<int32_t>(json::find(&value, "version")).value_or(0));
+    case KeyType::kNoop: apply_noop(value); break;
+    case KeyType::kDeleteSubject:  // Redpanda's has no version
+      apply_subject_deletion(key,
+                             json::as_integer<int32_t>(json::find(&value, "version")).value_or(INT32_MAX));
       break;
     case KeyType::kClearSubject:
       for (const Version* each : key.subject.empty() ? versions_with_prefix("", Deleted::kIncluded)
@@ -66,18 +93,17 @@ Status Store::apply(std::string_view key_text, std::optional<std::string_view> v
 Status Store::apply_version(const RecordKey& key, const json::Value& value) {
   const auto id = json::as_integer<int32_t>(json::find(&value, "id"));
   if (!id) return invalid_request("it has no id");
-  highest_id_ = std::max(highest_id_, *id);
   TRY_ASSIGN(Schema schema, read_schema_members(value));
   Version added{.subject = key.subject,
                 .number = key.version,
                 .id = *id,
-                .guid = std::string(json::as_string(json::find(&value, "guid")).value_or("")),
+                .guid = guid_in(value).value_or(guid_of(schema)),
                 .is_deleted = is_true(json::find(&value, "deleted"))};
   const Version* twin = first_with_id(*id);
   const bool has_same_text = twin && twin->schema->type == schema.type && twin->schema->text == schema.text &&
                              twin->schema->references == schema.references;
   schema.fingerprint = has_same_text ? twin->schema->fingerprint : fingerprint_of(schema);
-  if (has_same_text && twin->schema->is_same_as(schema))
+  if (has_same_text && twin->schema->metadata == schema.metadata && twin->schema->rule_set == schema.rule_set)
     added.schema = twin->schema;
   else
     added.schema = std::make_shared<Schema>(std::move(schema));
@@ -95,10 +121,14 @@ void Store::apply_subject_deletion(const RecordKey& key, int32_t last_version) {
 }
 
 // While the store is suspended, only the operator's command writes this record. So it also accepts the unreadable records before it.
-void Store::apply_highest_id(const json::Value& value) {
+void Store::apply_noop(const json::Value& value) {
+  if (const auto erased = json::as_integer<int32_t>(json::find(&value, "erasedId")))
+    erased_.set(*erased, guid_in(value).value_or(Uuid()));
   const auto id = json::as_integer<int32_t>(json::find(&value, "highestId"));
   if (!id) return;
   recorded_id_ = *id;
+  missing_records_ = 0;
+  recorded_lack_of_level_ = is_true(json::find(&value, "lacksDefaultLevel"));
   highest_id_ = std::max(highest_id_, *id);
   suspension_ = json::as_string(json::find(&value, "suspension")).value_or("");
 }
@@ -119,6 +149,9 @@ void Store::put(Version version) {
   const Name name(shared->subject, shared->number);
   versions_.set(name, shared);
   by_id_.set({shared->id, name}, shared);
+  by_guid_.set({shared->guid, name}, shared);
+  for (const Reference& target : shared->schema->references)
+    by_reference_.set({Name(target.subject, target.version), name}, shared);
   const std::tuple use(shared->schema->fingerprint, shared->id);
   if (!uses_.update(use, [](int32_t& count) { ++count; })) uses_.set(use, 1);
 }
@@ -128,6 +161,9 @@ void Store::erase(const Version& version) {
   const Shared kept = *versions_.find(name);  // `name` points into it
   versions_.erase(name);
   by_id_.erase(std::tuple(kept->id, name));
+  by_guid_.erase(std::tuple(kept->guid, name));
+  for (const Reference& target : kept->schema->references)
+    by_reference_.erase(std::tuple(Name(target.subject, target.version), name));
   const std::tuple use(kept->schema->fingerprint, kept->id);
   uses_.update_existing(use, [](int32_t& count) { --count; });
   if (*uses_.find(use) == 0) uses_.erase(use);
@@ -161,13 +197,30 @@ Versions Store::versions_with_prefix(std::string_view subject_prefix, Deleted de
 }
 
 Versions Store::versions_with_id(int32_t id, Deleted deleted) const {
-  Versions found;
-  by_id_.for_each_from(std::tuple(id, Name()), [&](const auto& /*key*/, const Shared& version) {
-    if (version->id != id) return false;
-    if (is_wanted(*version, deleted)) found.push_back(version.get());
-    return true;
-  });
-  return found;
+  return versions_under(by_id_, id, deleted);
+}
+
+Versions Store::versions_with_guid(Uuid guid) const {
+  return versions_under(by_guid_, guid, Deleted::kIncluded);
+}
+
+Versions Store::referrers_of(const Version& target, Deleted deleted) const {
+  return versions_under(by_reference_, Name(target.subject, target.number), deleted);
+}
+
+std::optional<Uuid> Store::guid_of_erased(int32_t id) const {
+  const Uuid* guid = erased_.find(id);
+  return guid ? std::optional(*guid) : std::nullopt;
+}
+
+int32_t Store::highest_id() const {
+  return static_cast<int32_t>(std::min<int64_t>(highest_id_ + missing_records_, INT32_MAX));
+}
+
+bool Store::lacks_default_level() const {
+  if (recorded_id_ < 0 ? versions_.size() == 0 : !recorded_lack_of_level_) return false;
+  const json::Value config = setting(KeyType::kConfig, "");
+  return !json::as_string(json::find(&config, "compatibilityLevel"));
 }
 
 const Version* Store::first_with_id(int32_t id) const {
@@ -199,6 +252,16 @@ bool Store::is_ambiguous(int32_t id) const {
 json::Value Store::setting(KeyType type, std::string_view subject) const {
   const std::string* stored = settings_.find(RecordKey{type, std::string(subject)}.text());
   return stored ? json::parse(*stored, kMaxSchemaDepth).value_or(nullptr) : nullptr;
+}
+
+std::vector<std::pair<std::string, json::Value>> Store::settings(KeyType type) const {
+  std::vector<std::pair<std::string, json::Value>> found;
+  settings_.for_each([&](const std::string& key_text, const std::string& value) {
+    auto key = read_record_key(json::parse(key_text).value_or(nullptr));
+    if (key && key->type == type)
+      found.emplace_back(std::move(key->subject), json::parse(value, kMaxSchemaDepth).value_or(nullptr));
+  });
+  return found;
 }
 
 std::vector<CoordinatorRecord> Store::tombstones(const RecordKey& key) const {

@@ -6,6 +6,7 @@
 
 #include "metadata/defaults.h"
 #include "metadata/quorum_acks.h"
+#include "metadata/schemas_topic.h"
 
 namespace moldau::metrics {
 namespace {
@@ -43,6 +44,7 @@ struct PartitionRow {
 };
 
 struct TopicRow {
+  bool validates = false;  // schemas
   std::string labels;
   int64_t partitions = 0;
   bool reported = false;  // this node reports partition 0, and with it the number of partitions
@@ -76,6 +78,7 @@ Rows rows_of(const Scrape& scrape, const BrokerSample& sample) {
     TopicRow row;
     const std::string label = "{topic=\"" + escaped(topic.name) + "\"";
     row.labels = label + "}";
+    row.validates = validates_schemas(*scrape.image, topic.name);
     row.partitions = static_cast<int64_t>(topic.partitions.size());
     const int32_t min_isr =
         std::max(min_insync_replicas(*scrape.image, topic.name, scrape.node_id, sample.min_insync_replicas),
@@ -127,6 +130,16 @@ void write_traffic(PrometheusText& out, const BrokerSample& sample, const Rows& 
         [](const TopicRow& r) { return r.fetched.requests; });
   write("failedfetchrequests", "failed fetch requests, counted once for each partition", fetched.failed,
         [](const TopicRow& r) { return r.fetched.failed; });
+  for (const auto& [name, help, counter] :
+       {std::tuple("invalid", "records that have failed schema validation", &ProduceTraffic::invalid_records),
+        std::tuple(
+            "unchecked",
+            "records that were accepted without schema validation, because the registry did not respond",
+            &ProduceTraffic::unchecked_records)}) {
+    out.family(std::string("moldau_schema_") + name + "_records_total", "counter", help);
+    for (const TopicRow& row : rows.topics)
+      if (row.validates) out.sample_of(row.labels, static_cast<int64_t>(row.produced.*counter));
+  }
 }
 
 // ---- partitions

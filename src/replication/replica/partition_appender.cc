@@ -76,15 +76,18 @@ std::optional<ports::AppendOutcome> PartitionAppender::append_or_queue(const App
                                                                        AppendLater& later) {
   if (auto refusal = refuse_append(call)) return refusal;
   if (!appends_.empty() || owner_.paused()) return queue_append({.call = call}, later);
-  auto verdict = host_.validator.validate_if_cheap(call.batches, rules_for(call));
-  if (!verdict) return queue_append({.call = call, .costly = true}, later);
+  std::shared_ptr<SchemaCheck> schemas = new_schema_check(call);
+  auto verdict = host_.validator.validate_if_cheap(call.batches, rules_for(call), schemas.get());
+  if (!verdict) return queue_append({.call = call, .schemas = std::move(schemas), .costly = true}, later);
+  if (schemas) conclude(schemas->pass(), *verdict);
   auto written = write(call, *verdict, OpenFiles::kInPool);
   if (!written) return queue_append({.call = call, .verdict = std::move(verdict)}, later);
   return acknowledge(call, std::move(*written), later);
 }
 
 bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
-  if (!appends_.empty() || owner_.paused() || owner_.options().rules.compression) return false;
+  if (!appends_.empty() || owner_.paused() || owner_.options().rules.compression || owner_.options().schemas)
+    return false;
   std::array<uint8_t, kMaxWriteBytes> joined;
   const size_t room =
       std::min(joined.size(), static_cast<size_t>(owner_.options().log.segment_bytes / kMinWritesPerSegment));
@@ -186,6 +189,31 @@ ports::AppendOutcome PartitionAppender::failed_append(Error error) const {
           .log_start = has_log_start ? log().log_start() : Offset(-1)};
 }
 
+// ---- schemas
+
+std::shared_ptr<SchemaCheck> PartitionAppender::new_schema_check(const AppendCall& call) const {
+  const auto& rules = owner_.options().schemas;
+  return rules && host_.check_schemas && call.origin == AppendOrigin::kClient ? host_.check_schemas(rules)
+                                                                              : nullptr;
+}
+
+void PartitionAppender::conclude(const SchemaCheck::Pass& pass, ProduceVerdict& verdict) {
+  if (pass.invalid == 0 && pass.unchecked == 0) return;
+  const bool refuses = owner_.options().schemas && owner_.options().schemas->refuses;
+  count({.invalid_records = static_cast<uint64_t>(pass.invalid),
+         .unchecked_records = refuses ? 0 : static_cast<uint64_t>(pass.unchecked)});
+  const std::string why =
+      pass.invalid > 0
+          ? fmt::format("{}: {} a record that fails schema validation: {}", owner_.name(),
+                        refuses ? "refused" : "accepted", pass.first_fault)
+          : fmt::format("{}: a record cannot be validated, because the schema registry does not respond",
+                        owner_.name());
+  host_.logger.limited(io::Level::kWarn, "schemas", why);
+  // Every client retries this code.
+  if (verdict && refuses && pass.unchecked > 0)
+    verdict = std::unexpected(ProduceRefusal{{ErrorCode::kNotEnoughReplicas, why}});
+}
+
 // ---- the queue
 
 std::optional<ports::AppendOutcome> PartitionAppender::queue_append(QueuedAppend append, AppendLater& later) {
@@ -201,6 +229,32 @@ std::optional<ports::AppendOutcome> PartitionAppender::queue_append(QueuedAppend
   return std::nullopt;
 }
 
+// False: the append now waits for the registry or the pool.
+bool PartitionAppender::finish_verdict(QueuedAppend& next) {
+  if (!next.verdict && !next.costly) {
+    if (!next.schemas) next.schemas = new_schema_check(next.call);
+    next.verdict = host_.validator.validate_if_cheap(next.batch, rules_for(next.call), next.schemas.get());
+  }
+  if (next.schemas && next.schemas->pass().lacks_schemas) {
+    next.schemas->load(host_.lane, appends_.wait([this](QueuedAppend& append) {
+      append.verdict.reset();
+      append.costly = false;
+      drain_appends();
+    }));
+    return false;
+  }
+  if (!next.verdict) {
+    host_.validator.validate_in_pool(next.batch, rules_for(next.call), next.schemas,
+                                     appends_.wait([this](QueuedAppend& append, ProduceVerdict verdict) {
+                                       append.verdict = std::move(verdict);
+                                       drain_appends();
+                                     }));
+    return false;
+  }
+  if (next.schemas) conclude(std::exchange(next.schemas, nullptr)->pass(), *next.verdict);
+  return true;
+}
+
 void PartitionAppender::drain_appends() {
   while (QueuedAppend* next = appends_.ready()) {
     if (owner_.paused()) return owner_.when_open(appends_.wait([this](QueuedAppend&) { drain_appends(); }));
@@ -208,16 +262,7 @@ void PartitionAppender::drain_appends() {
       finish_queued({.outcome = std::move(*refusal)});
       continue;
     }
-    if (!next->verdict && !next->costly)
-      next->verdict = host_.validator.validate_if_cheap(next->batch, rules_for(next->call));
-    if (!next->verdict) {
-      return host_.validator.validate_in_pool(
-          next->batch, rules_for(next->call),
-          appends_.wait([this](QueuedAppend& append, ProduceVerdict verdict) {
-            append.verdict = std::move(verdict);
-            drain_appends();
-          }));
-    }
+    if (!finish_verdict(*next)) return;
     // If the file cache has closed the files again, a second attempt in the pool could end the same way.
     auto written = write(next->call, *next->verdict, next->opened ? OpenFiles::kOnLane : OpenFiles::kInPool);
     if (written) {

@@ -80,6 +80,9 @@ class PartitionAppender {
   ProduceRules rules_for(const AppendCall& call) const;
   ports::AppendOutcome failed_append(Error error) const;
   std::optional<ports::AppendOutcome> queue_append(QueuedAppend append, AppendLater& later);
+  std::shared_ptr<SchemaCheck> new_schema_check(const AppendCall& call) const;
+  void conclude(const SchemaCheck::Pass& pass, ProduceVerdict& verdict);
+  bool finish_verdict(QueuedAppend& next);
   void drain_appends();
   void finish_queued(Written written);
   std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);

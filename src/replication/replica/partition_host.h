@@ -98,6 +98,8 @@ struct PartitionHost {
   // Asks the transaction's coordinator to confirm or add the partition. The callback runs on the lane, in a later task.
   std::function<void(TransactionalWriter, NamedPartition, std::move_only_function<void(ErrorCode)>)>
       verify_transaction{};
+  // Makes the check of one batch. Unset: this process validates no schemas.
+  std::function<std::shared_ptr<SchemaCheck>(std::shared_ptr<const SchemaRules>)> check_schemas{};
 };
 
 }  // namespace moldau

@@ -22,6 +22,7 @@ struct TopicOptions {
   bool quorum_acks_opt_in = false;
   bool unclean_leader_election = false;
   std::shared_ptr<const mirror::TopicMark> mirror = nullptr;  // null: no mirror has made the topic
+  std::shared_ptr<const SchemaRules> schemas = nullptr;       // null: records are not validated
 };
 
 class PartitionLog : public LogOwner {

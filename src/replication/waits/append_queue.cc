@@ -28,24 +28,34 @@ size_t queued_bytes(const QueuedAppend& append) {
 
 }  // namespace
 
-std::optional<ProduceVerdict> BatchValidator::validate_if_cheap(Bytes batch, const ProduceRules& rules) {
+std::optional<ProduceVerdict> BatchValidator::validate_if_cheap(Bytes batch, const ProduceRules& rules,
+                                                                SchemaCheck* schemas) {
+  if (schemas) schemas->begin_pass(true);
+  auto verdict = validate_on_lane(batch, rules, schemas);
+  if (schemas && (schemas->pass().is_too_costly || schemas->pass().lacks_schemas)) verdict.reset();
+  return verdict;
+}
+
+std::optional<ProduceVerdict> BatchValidator::validate_on_lane(Bytes batch, const ProduceRules& rules,
+                                                               SchemaCheck* schemas) {
   const Codec codec = batch.size() < kBatchHeaderSize ? Codec::kNone : BatchHeader(batch.data()).codec();
   if (codec == Codec::kNone && rules.compression.value_or(codec) == codec)
-    return on_lane_.validate(batch, rules);
+    return on_lane_.validate(batch, rules, schemas);
   const int64_t limit = cheap_record_bytes(codec, rules);
   if (batch.size() > std::min(kMaxCheapBatchBytes, static_cast<size_t>(limit))) return std::nullopt;
-  if (codec == Codec::kNone) return on_lane_.validate(batch, rules);
+  if (codec == Codec::kNone) return on_lane_.validate(batch, rules, schemas);
   // Only decompressing shows how large the records are. A refusal may be due to the lower limit, so the pool decides it.
   ProduceRules limited = rules;
   limited.limits.batch_bytes_floor = std::min(limit, rules.limits.batch_bytes_floor);
   limited.limits.batch_ratio = 0;
-  ProduceVerdict verdict = on_lane_.validate(batch, limited);
+  ProduceVerdict verdict = on_lane_.validate(batch, limited, schemas);
   if (!verdict) return std::nullopt;
   return verdict;
 }
 
-void BatchValidator::validate_in_pool(Buffer batch, const ProduceRules& rules, Done done) {
-  jobs_.push_back({std::move(batch), rules, std::move(done)});
+void BatchValidator::validate_in_pool(Buffer batch, const ProduceRules& rules,
+                                      std::shared_ptr<SchemaCheck> schemas, Done done) {
+  jobs_.push_back({std::move(batch), rules, std::move(schemas), std::move(done)});
   if (jobs_.size() == 1) start_job();
 }
 
@@ -54,8 +64,9 @@ void BatchValidator::start_job() {
   const Job& job = jobs_.front();
   pool_.call(
       lane_,
-      [validator = in_pool_, batch = job.batch, rules = job.rules] {
-        return validator->validate(batch, rules);
+      [validator = in_pool_, batch = job.batch, rules = job.rules, schemas = job.schemas] {
+        if (schemas) schemas->begin_pass(false);
+        return validator->validate(batch, rules, schemas.get());
       },
       lifetime_.guard([this](ProduceVerdict verdict) {
         Done done = std::move(jobs_.front().done);

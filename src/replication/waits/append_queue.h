@@ -1,5 +1,5 @@
-// Produce requests that can't be finished at once: their batch is validated in the pool, or the log has to open a file there, or an
-// earlier append to the partition waits for one of these. Owner: the partition's lane.
+// Produce requests that can't be finished at once: their batch is validated in the pool, or a schema has to be loaded, or the log has to
+// open a file in the pool, or an earlier append to the partition waits for one of these. Owner: the partition's lane.
 //
 // Invariants
 //   Q1  a partition's appends are validated and written one at a time, in the order of their arrival
@@ -18,6 +18,7 @@
 #include "ports/partitions.h"
 #include "record/produce_validator.h"
 #include "replication/ack_policy.h"
+#include "replication/waits/schema_check.h"
 
 namespace moldau {
 
@@ -28,16 +29,21 @@ class BatchValidator {
 
   BatchValidator(io::Lane& lane, io::BlockingPool& pool) : lane_(lane), pool_(pool) {}
 
-  // Empty if decompressing or recompressing the batch would hold up the lane for more than a few milliseconds.
-  std::optional<ProduceVerdict> validate_if_cheap(Bytes batch, const ProduceRules& rules);
-  void validate_in_pool(Buffer batch, const ProduceRules& rules, Done done);
+  // Empty if decompressing or recompressing the batch would hold up the lane for more than a few milliseconds, or if `schemas` cannot decide there.
+  std::optional<ProduceVerdict> validate_if_cheap(Bytes batch, const ProduceRules& rules,
+                                                  SchemaCheck* schemas = nullptr);
+  void validate_in_pool(Buffer batch, const ProduceRules& rules, std::shared_ptr<SchemaCheck> schemas,
+                        Done done);
 
  private:
   struct Job {
     Buffer batch;
     ProduceRules rules;
+    std::shared_ptr<SchemaCheck> schemas;
     Done done;
   };
+  std::optional<ProduceVerdict> validate_on_lane(Bytes batch, const ProduceRules& rules,
+                                                 SchemaCheck* schemas);
   void start_job();
 
   io::Lane& lane_;
@@ -65,8 +71,9 @@ struct QueuedAppend {
   AppendCall call;
   Buffer batch = {};  // call.batches points into it
   std::optional<ProduceVerdict> verdict = {};
-  bool costly = false;  // validate_if_cheap() has declined it
-  bool opened = false;  // the pool has opened files for it
+  std::shared_ptr<SchemaCheck> schemas = {};  // until the verdict is final
+  bool costly = false;                        // validate_if_cheap() has declined it
+  bool opened = false;                        // the pool has opened files for it
   std::move_only_function<void(ports::AppendOutcome)> done = {};
   std::string transactional_id = {};  // while it waits for verification
 };

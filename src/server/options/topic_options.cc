@@ -99,6 +99,18 @@ ProduceRules produce_rules(const TopicValues& values, bool compacted) {
   return rules;
 }
 
+std::shared_ptr<const SchemaRules> schema_rules(const TopicValues& values, std::string_view topic) {
+  const auto strategy_of = [&](const std::string& part) -> std::optional<SubjectStrategy> {
+    if (!values.flag("confluent." + part + ".schema.validation")) return std::nullopt;
+    const std::string_view name = values.text("confluent." + part + ".subject.name.strategy");
+    if (name.contains(".TopicRecordName")) return SubjectStrategy::kTopicRecordName;
+    return name.contains(".RecordName") ? SubjectStrategy::kRecordName : SubjectStrategy::kTopicName;
+  };
+  SchemaRules rules{std::string(topic), strategy_of("key"), strategy_of("value"),
+                    config::trim(values.text("moldau.schema.validation.mode")) != "log"};
+  return rules.key || rules.value ? std::make_shared<const SchemaRules>(std::move(rules)) : nullptr;
+}
+
 // The source's log start offset takes the place of retention. The limits still apply to the local copies of tiered segments.
 void follow_source_cleanup(LogOptions& log) {
   constexpr int64_t kSameAsTotal = -2;
@@ -149,6 +161,7 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   // After decide_tiering(), because this pause does not mean that the tiering configuration may be wrong.
   if (out.mirror && is_failed_copy(*out.mirror, image.topic(topic))) out.log.cleanup_paused = true;
   out.rules = produce_rules(values, out.log.cleanup_compact);
+  if (!traits.is_system) out.schemas = schema_rules(values, topic);
   out.min_insync_replicas = config::topic_min_isr(image.config(ConfigType::kTopic, topic, kMinIsr), broker);
   out.quorum_required_acks = quorum_required_acks(image, topic);
   out.quorum_acks_opt_in = quorum_acks_opt_in(image, topic);

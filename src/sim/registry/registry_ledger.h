@@ -5,6 +5,7 @@
 //   registry: level      the versions of a subject are compatible
 //   registry: missing    no broker says that an acknowledged schema is missing
 //   registry: reference  each reference leads to a version that is not deleted, or only as softly as its referrer
+//   registry: valid      a topic with schema validation takes exactly the valid records (checked by validated_producer.h)
 //   registry: replay     a new leader has the same state after compaction (checked by the workload)
 #pragma once
 #include <map>
@@ -16,7 +17,7 @@
 
 namespace moldau::sim {
 
-inline constexpr std::string_view kKeptSubject = "kept";  // nothing of it is ever deleted
+inline constexpr std::string_view kKeptSubject = "kept-value";  // nothing of it is ever deleted
 
 // Two of these schemas are compatible if, and only if, they agree in `is_text`. `number` makes them differ.
 std::string numbered_schema(int number, bool is_text);

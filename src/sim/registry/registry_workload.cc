@@ -8,7 +8,7 @@
 #include "metadata/topic_names.h"
 #include "sim/clients/topic_requests.h"
 #include "sim/invariants/allowances.h"
-#include "sim/registry/registry_ledger.h"
+#include "sim/registry/validated_producer.h"
 
 namespace moldau::sim {
 namespace {
@@ -68,6 +68,7 @@ class RegistryWorkload final : public Workload {
   void start() override {
     const auto run_all = [this] {
       for (RegistryCaller& caller : callers_) step(caller);
+      producer_.start();
     };
     if (world_.prng.chance(20)) return run_all();
     if (cluster_.plan().quorum_acks) configs_["quorum.required.acks"] = "2";
@@ -75,12 +76,14 @@ class RegistryWorkload final : public Workload {
   }
 
   std::vector<ProgressGoal> progress_goals() const override {
-    return {{"schemas", 2, [this] { return registrations_; }, true}};
+    return {{"schemas", 2, [this] { return registrations_; }, true},
+            {"validated records", 2, [this] { return producer_.accepted(); }, true}};
   }
 
   void finish(const RunUntil& run_until) override {
     run_until_ = &run_until;
     is_ending_ = true;
+    producer_.stop();
     if (!run_until([this] { return stopped_callers_ == kRegistryClients; }))
       return stalled("its clients do not end");
     erase_the_highest_id();
@@ -244,6 +247,7 @@ class RegistryWorkload final : public Workload {
   const ClientWorld& world_;
   RoutingClient admin_;
   RegistryLedger ledger_;
+  ValidatedProducer producer_{world_, ledger_};
   std::deque<RegistryCaller> callers_;
   std::map<std::string, std::string> configs_{{"cleanup.policy", "compact"},
                                               {"min.insync.replicas", "2"},

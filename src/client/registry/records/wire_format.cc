@@ -1,46 +1,16 @@
 #include "client/registry/records/wire_format.h"
 
-#include <fmt/format.h>
-
 #include "base/reader.h"
 #include "base/writer.h"
 
 namespace moldau::registry {
-namespace {
-
-constexpr uint8_t kIdMagic = 0, kGuidMagic = 1;
-
-// Ids start at 1, so that a small big-endian int64 is not taken for a frame.
-std::optional<SchemaFrame> read_id_frame(Bytes bytes) {
-  Reader in(bytes);
-  const uint8_t magic = in.u8();
-  const int32_t id = in.i32();
-  if (!in.ok() || magic != kIdMagic || id <= 0) return std::nullopt;
-  return SchemaFrame{SchemaAddress::of_id(id), std::string(in.text(in.remaining()))};
-}
-
-std::optional<SchemaFrame> read_guid_frame(Bytes bytes) {
-  Reader in(bytes);
-  const uint8_t magic = in.u8();
-  const Uuid guid = in.uuid();
-  if (!in.ok() || magic != kGuidMagic) return std::nullopt;
-  return SchemaFrame{SchemaAddress::of_guid(guid), std::string(in.text(in.remaining()))};
-}
-
-}  // namespace
 
 Result<std::optional<SchemaFrame>> read_schema_frame(const RecordView& record, Part part) {
-  const Bytes bytes = *bytes_of(record, part);
-  std::optional<Bytes> last;
-  for (const HeaderView& header : record.headers)
-    if (header.key == schema_header(part)) last = header.value;
-  if (!last) return read_id_frame(bytes);
-  std::optional<SchemaFrame> frame = read_guid_frame(*last);
-  if (!frame) frame = read_id_frame(*last);
-  if (!frame)
-    return invalid_request(fmt::format("the header {} has no schema id or GUID", schema_header(part)));
-  frame->payload += as_text(bytes);
-  return frame;
+  TRY_ASSIGN(const std::optional<NamedPayload> named, read_schema_name(record, part));
+  if (!named) return std::nullopt;
+  const auto& [name, payload] = *named;
+  return SchemaFrame{name.id > 0 ? SchemaAddress::of_id(name.id) : SchemaAddress::of_guid(name.guid),
+                     std::string(as_text(payload.indexes.value_or(Bytes()))).append(as_text(payload.bytes))};
 }
 
 std::string with_schema_id(int32_t id, std::string_view payload) {

@@ -1,12 +1,7 @@
-// Confluent's wire format: how a record names the schema of its key or value.
-//
-//   in front of the payload                             0, int32 id
-//   in the header __key_schema_id or __value_schema_id  0, int32 id; or 1, 16 bytes of GUID
-//
-// For Protobuf, the indexes of the message within its file follow the id or the GUID.
+// Reads and writes the frames of formats/serde/schema_name.h for the commands and the console.
 #pragma once
 #include "client/registry/registry_client.h"
-#include "formats/serde/serde.h"
+#include "formats/serde/schema_name.h"
 
 namespace moldau::registry {
 
