@@ -24,11 +24,13 @@ STAMP_BYTES = 17  # a value starts with the time of sending
 BURST = 10  # records between two pauses of the producer
 SETTINGS = json.loads(os.environ.get("APP_SETTINGS", "{}"))
 CONSUMERS_BOOTSTRAP = SETTINGS.pop("consumer.bootstrap.servers", None)
+# In hexadecimal digits: what stands before and behind the time of sending, for values of another format.
+FRAME = [bytes.fromhex(part) for part in SETTINGS.pop("value.frame", "").split(",")]
 Sample = tuple[float, float]
 
 
 def sample(message: Message, now: float) -> Sample:
-    sent = float((message.value() or b"")[:STAMP_BYTES])
+    sent = float((message.value() or b"")[len(FRAME[0]):len(FRAME[0]) + STAMP_BYTES])
     return sent, now - sent
 
 
@@ -73,14 +75,14 @@ def produce(bootstrap: str, topic: str, rate: int, acknowledged: list[Sample] | 
     producer.list_topics(topic, TIMEOUT_S)
     random.seed(1)
     words = [f"{random.getrandbits(30):x}" for _ in range(200)]
-    bodies = itertools.cycle([json.dumps({"id": n, "tags": random.sample(words, 22)}).encode() for n in range(1000)])
+    bodies = itertools.cycle(FRAME[1:] or [json.dumps({"id": n, "tags": random.sample(words, 22)}).encode() for n in range(1000)])
     reader = threading.Thread(target=sys.stdin.read, daemon=True)
     reader.start()
     print("ready", flush=True)
     sent, started = 0, time.monotonic()
     while reader.is_alive():
         for _ in range(BURST):
-            producer.produce(topic, b"%017.6f" % time.time() + next(bodies), b"%d" % random.getrandbits(20))
+            producer.produce(topic, FRAME[0] + b"%017.6f" % time.time() + next(bodies), b"%d" % random.getrandbits(20))
         sent += BURST
         producer.poll(0)
         while acknowledged is not None and (left := started + sent / rate - time.monotonic()) > 0.001:

@@ -57,6 +57,7 @@ import figures_slow
 import figures_synced
 import figures_synced_operations
 import figures_test_run
+import figures_validation
 import figures_throughput
 import figures_tier
 import figures_tls
@@ -70,7 +71,8 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
            *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_synced_operations.FIGURES, *figures_throughput.FIGURES,
-           *figures_mirror.FIGURES, *figures_recovery.FIGURES, *figures_test_run.FIGURES, *figures_registry.FIGURES]
+           *figures_mirror.FIGURES, *figures_recovery.FIGURES, *figures_test_run.FIGURES, *figures_registry.FIGURES,
+           *figures_validation.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "cluster-slow-sync-100", "app", "cluster-app", "small-heap",
                 "cluster-secured", "throughput"]

@@ -156,7 +156,10 @@ def _memory_run(folder: pathlib.Path) -> dict[str, float]:
         _fill(url, MANY)
         time.sleep(SETTLE_SECS)
         with_schemas, without = (broker.process.resident_bytes() / 1e6 for broker in (on, off))
-    return {"added": with_schemas - without, "off": without}
+        began = time.monotonic()
+        assert len(run([MOLDAU, "schema", "export", "-b", on.bootstrap], check=True).stdout.splitlines()) > MANY
+        export = time.monotonic() - began
+    return {"added": with_schemas - without, "off": without, "export": export}
 
 
 def _memory(setting: Setting) -> Runs:
@@ -217,6 +220,7 @@ FIGURES = [
     Figure("registry-memory", f"registry with {MANY:,} schemas: resident memory above a node without it", "MB", MEMORY.of("added"), at_most=30,
            group="registry"),
     Figure("registry-off", "the node without it: resident memory", "MB", MEMORY.of("off"), group="registry"),
+    Figure("registry-export", f"moldau schema export of {MANY:,} schemas", "s", MEMORY.of("export"), at_most=1, group="registry"),
     Figure("registry-failover", f"registry with {MANY:,} schemas on three nodes: from SIGKILL of its leader to a lookup and a registration", "s",
            _shared(_failover).of("seconds"), at_most=2, group="registry"),
     Figure("registry-first", "moldau run --schema-registry: from the start to the first registration", "s", _shared(_first).of("seconds"),

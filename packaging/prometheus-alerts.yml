@@ -280,6 +280,22 @@ groups:
           summary: "{{ $labels.instance }} does not copy some partitions of a mirror. `moldau mirror describe` shows why."
           runbook: "docs/operate/alerts.md#mirrors"
 
+      - alert: MoldauRegistryFailing
+        expr: max by (job, instance) (moldau_registry_problems > 0 or rate(moldau_registry_requests_total{result="failed"}[2m]) > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The schema registry fails requests on {{ $labels.instance }}, or needs an operator. `moldau cluster health` shows why."
+          runbook: "docs/operate/alerts.md#schemas"
+
+      - alert: MoldauInvalidRecords
+        expr: sum by (job, topic) (rate(moldau_schema_invalid_records_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Producers keep sending records to {{ $labels.topic }} that fail schema validation. The leader's log shows the fault."
+          runbook: "docs/operate/alerts.md#schemas"
+
       # The last case is a backup that no longer runs. Raise the age if --interval is over 5 minutes.
       - alert: MoldauBackupStale
         expr: >-

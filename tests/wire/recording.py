@@ -26,7 +26,9 @@ HOUR_MS = 3_600_000
 OURS = {"log.scrub.bytes.per.second", "log.scrub.enable", "log.scrub.interval.ms",
         "broker.crash.detection.enable", "broker.degradation.detection.enable", "broker.stall.threshold.ms",
         "enable.under.replicated.topic.creation", "moldau.admin.listener", "moldau.console.token", "moldau.defaults", "moldau.mirror.version",
-        "moldau.delete.protection", "moldau.deleted.topic.retention.ms",
+        "moldau.delete.protection", "moldau.deleted.topic.retention.ms", "moldau.schema.validation.mode",
+        "confluent.key.schema.validation", "confluent.key.subject.name.strategy",
+        "confluent.value.schema.validation", "confluent.value.subject.name.strategy",
         "quorum.acks.version", "telemetry.enable", "telemetry.max.series", "unclean.recovery.timeout.ms"}
 # Kafka builds these from hash maps: their order says nothing.
 UNORDERED_ROWS = {"CreatePartitions": ("results", "name"), "DeleteRecords": ("topics", "name"),

@@ -252,6 +252,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="MoldauMirrorStalled",job="c",instance="b"}', value: 1}
 
+  - name: the registry fails during an election and on another broker for good, and one topic keeps getting invalid records
+    interval: 1m
+    input_series:
+      - {series: 'moldau_registry_requests_total{job="c",instance="a",result="failed"}', values: 0x8 9x8}
+      - {series: 'moldau_registry_requests_total{job="c",instance="b",result="failed"}', values: 0+9x16}
+      - {series: 'moldau_schema_invalid_records_total{job="c",instance="a",topic="once"}', values: 0x8 1x8}
+      - {series: 'moldau_schema_invalid_records_total{job="c",instance="a",topic="often"}', values: 0+1x16}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauRegistryFailing",job="c",instance="b"}', value: 1}
+          - {labels: '{alertname="MoldauInvalidRecords",job="c",topic="often"}', value: 1}
+
   - name: a controller's pod restarts, and later stays Pending
     interval: 1m
     input_series:

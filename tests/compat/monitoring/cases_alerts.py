@@ -25,6 +25,7 @@ from harness.client import Connection, call
 from harness.cluster import Cluster
 from harness.commands import moldau_json
 from harness.processes import Process, free_port
+from harness.registry import registry_node
 from harness.stalled_disk import StalledDisk
 from harness.topics import append, create_on, create_unreplicated
 from harness.waiting import wait_until
@@ -266,6 +267,16 @@ def alerts_fire_for_a_mirror_whose_source_has_changed(context):
     recorder = Recorder(context, mirror.target)
     source.replace(t=Log().add(b"b"))
     recorder.expect("MoldauMirrorStalled", minutes=7)
+
+
+@outage_case
+def alerts_fire_for_invalid_records_and_a_registry_that_cannot_start(context):
+    node, _ = registry_node(context)
+    create_on(node, "t", [1], configs={"confluent.value.schema.validation": "true"})
+    recorder = Recorder(context, node)
+    recorder.expect("MoldauInvalidRecords", minutes=12, each_minute=lambda: node.call("Produce", 9, bodies.produce("t", batch([b"plain"]))))
+    create_on(node, "_schemas", [1], configs={"cleanup.policy": "delete"})
+    recorder.expect("MoldauRegistryFailing", minutes=7)
 
 
 @outage_case

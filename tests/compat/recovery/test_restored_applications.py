@@ -55,12 +55,13 @@ def test_no_transaction_is_torn_at_100_points_while_brokers_are_killed(context):
         for partition in range(PARTITIONS):
             producer.produce("out", name, partition=partition)
         try:
-            producer.commit_transaction(-1)
+            producer.commit_transaction(120)
         except rdkafka.library().KafkaException as failure:
             assert failure.args[0].txn_requires_abort(), failure
-            producer.abort_transaction(-1)
+            producer.abort_transaction(120)
     writers = [context.close_at_end(Steady(lambda step, n=n: write(producers[n], f"{n}-{step}"), 200)) for n in range(3)]
     backup = store.start(cluster, "--interval", "1")
+    wait_for_points(backup, 1)
     for broker in itertools.cycle(cluster.brokers.values()):
         if len(atomic_points(backup)) >= 100:
             break

@@ -48,6 +48,19 @@ def test_the_acls_of_topics_apply_on_the_leader_and_through_other_brokers(contex
         assert connection.call("CallRegistry", 0, claim)["error_code"] == 31  # CLUSTER_AUTHORIZATION_FAILED
 
 
+def test_who_may_read_a_schema_may_read_what_it_refers_to(context):
+    port = free_port()
+    broker = context.new_broker(Registry(port).key("USERS"), kind="moldau")
+    acls.add_users(broker, ["reader"])
+    acls.create_acls([broker.start().port], [acls.acl("reader", "Read", "Topic", "orders")])
+    admin, reader = (Registry(port, (user, "secret")) for user in ("admin", "reader"))
+    used, unused = (admin.register("shared-money", record("Money", field)) for field in "ab")
+    admin.register("orders-value", ["null", "Money"], references=[{"name": "Money", "subject": "shared-money", "version": 1}])
+    paths = ["/subjects/shared-money/versions/1", f"/schemas/ids/{used}", "/subjects/shared-money/versions/2", f"/schemas/ids/{unused}"]
+    assert [reader.request("GET", path)[0] for path in paths] == [200, 200, 403, 403]
+    assert [reader.try_register("shared-money", record("Money", field))[0] for field in "abc"] == [200, 403, 403]
+
+
 def test_scram_users_and_tokens_log_in_and_a_changed_password_applies_at_once(context):
     with IdentityProvider(context.folder / "provider") as provider:
         port = free_port()
