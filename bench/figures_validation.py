@@ -47,7 +47,8 @@ def _json(items: int) -> bytes:
 
 FORMATS = {
     "avro": Format({"type": "record", "name": "Order", "fields": [{"name": "sent", "type": "string"}, {"name": "items", "type": {
-        "type": "array", "items": {"type": "record", "name": "Item", "fields": [{"name": name, "type": kind} for name, kind in TYPES.items()]}}}]}, _avro),
+        "type": "array", "items": {"type": "record", "name": "Item",
+                                   "fields": [{"name": name, "type": kind} for name, kind in TYPES.items()]}}}]}, _avro),
     "protobuf": Format('syntax = "proto3"; message Order { string sent = 1; repeated Item items = 2; }'
                        "message Item { string sku = 1; string name = 2; int32 count = 3; double price = 4; bool gift = 5; }", _protobuf),
     "json": Format({"type": "object", "properties": {"sent": {"type": "string"}, "items": {"type": "array", "items": {

@@ -5,10 +5,10 @@
 #include <set>
 
 #include "config/value.h"
-#include "controller/admin/schemas_topic_rules.h"
 #include "controller/configs/quorum_opt_in.h"
 #include "controller/configs/replica_goals.h"
 #include "controller/configs/topic_configs.h"
+#include "controller/configs/validation_keys.h"
 #include "controller/tiering/tiered_configs.h"
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"

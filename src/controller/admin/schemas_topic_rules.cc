@@ -5,6 +5,7 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "controller/configs/topic_configs.h"
+#include "controller/configs/validation_keys.h"
 #include "metadata/schemas_topic.h"
 #include "mirror/topic_mark.h"
 #include "protocol/metadata/config_record.h"
@@ -50,22 +51,6 @@ Status plan_schemas_takeover(const ControllerView& view, RecordBuffer& records) 
                                        .value = value},
                 0);
   return {};
-}
-
-Status check_validation_keys(const ClusterImage& image, const config::Properties& after) {
-  constexpr int16_t kFirstLevelWithValidation = 10;
-  Status checked;
-  for (const std::string_view key : kValidationKeys) {
-    const auto found = after.find(key);
-    if (found == after.end() || config::parse_boolean(found->second) != true) continue;
-    image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-      const auto level = broker.features.find(kMoldauFeature);
-      if (level == broker.features.end() || level->second.max_level < kFirstLevelWithValidation)
-        checked = invalid_config(fmt::format(
-            "Broker {} would ignore {}, because it runs Apache Kafka or an older Moldau.", id.value, key));
-    });
-  }
-  return checked;
 }
 
 Status check_schemas_configs(const ClusterImage& image, std::string_view topic,

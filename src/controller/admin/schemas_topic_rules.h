@@ -11,7 +11,5 @@ Status plan_schemas_takeover(const ControllerView& view, RecordBuffer& records);
 // `after` is what the topic's own configuration would be.
 Status check_schemas_configs(const ClusterImage& image, std::string_view topic,
                              const config::Properties& after);
-// INVALID_CONFIG if a topic with these values would not be validated by every broker.
-Status check_validation_keys(const ClusterImage& image, const config::Properties& after);
 
 }  // namespace moldau

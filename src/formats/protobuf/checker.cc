@@ -15,6 +15,8 @@ constexpr size_t kMaxMessageDepth = 100;  // as in the libraries of Java, C++ an
 constexpr size_t kUnitsPerField = 3;
 constexpr std::string_view kNotProtobuf = "the data ends early, or is not Protobuf";
 
+using Seen = absl::InlinedVector<bool, 64>;  // by the index of a field; empty in proto3
+
 class MessageChecker {
  public:
   explicit MessageChecker(WorkBudget& work) : work_(work) {}
@@ -30,8 +32,7 @@ class MessageChecker {
   bool message(const pb::Descriptor* type, Reader& in, uint32_t group, size_t depth) {
     if (depth > kMaxMessageDepth)
       return fault_.set(fmt::format("nested more than {} levels deep", kMaxMessageDepth));
-    absl::InlinedVector<bool, 64> seen(
-        type && !is_proto3(*type->file()) ? static_cast<size_t>(type->field_count()) : 0);
+    Seen seen(type && !is_proto3(*type->file()) ? static_cast<size_t>(type->field_count()) : 0);
     if (!work_.spend(1 + seen.size())) return fault_.set_limit(work_);
     while (group != 0 || in.remaining() > 0) {
       if (!work_.spend(kUnitsPerField)) return fault_.set_limit(work_);
@@ -44,8 +45,12 @@ class MessageChecker {
       if (field && !known_field(*field, wire, in, depth)) return fault_.in_field(field->name());
       if (field && !seen.empty()) seen[static_cast<size_t>(field->index())] = true;
     }
+    return !type || has_required(*type, seen);
+  }
+
+  bool has_required(const pb::Descriptor& type, const Seen& seen) {
     for (size_t index = 0; index < seen.size(); ++index)
-      if (const Field& field = *type->field(static_cast<int>(index)); field.is_required() && !seen[index])
+      if (const Field& field = *type.field(static_cast<int>(index)); field.is_required() && !seen[index])
         return fault_.set("it is required, but missing") || fault_.in_field(field.name());
     return true;
   }

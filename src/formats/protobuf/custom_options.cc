@@ -41,7 +41,8 @@ void print_option(const std::string& name, const pb::Message& message, const pb:
   for (int index = 0; index < count; ++index) {
     std::string value;
     printer.PrintFieldValueToString(message, &field, field.is_repeated() ? index : -1, &value);
-    out.push_back(field.message_type() ? fmt::format("{} = {{ {}}}", name, value) : name + " = " + value);
+    out.push_back(field.message_type() ? fmt::format("{} = {{ {}}}", name, value)
+                                       : fmt::format("{} = {}", name, value));
   }
 }
 

@@ -29,8 +29,8 @@ std::string Refusal::body() const {
 }
 
 std::string_view ApiCall::parameter(std::string_view name) const {
-  const auto found = query.find(name);
-  return found == query.end() ? std::string_view() : found->second;
+  const auto [first, end] = query.equal_range(name);
+  return first == end ? std::string_view() : first->second;
 }
 
 bool ApiCall::flag(std::string_view name) const {

@@ -215,6 +215,15 @@ TEST_F(RegistryApi, AJsonSchemaMayLoosenTheseKeywordsButNotTightenThem) {
   }
 }
 
+TEST_F(RegistryApi, OnlyAWriteAddsAVersion) {
+  for (const std::string_view query :
+       {"onlyKnown=true&", "onlyKnown=true&onlyKnown=false", "normalize=?onlyKnown=true&"}) {
+    const std::string target = fmt::format("/subjects/a/versions?{}", query);
+    EXPECT_EQ(registry_.call("POST", target, request_with(R"("int")")).records.empty(),
+              work_of({"POST", target, ""}) != Work::kWrite);
+  }
+}
+
 TEST_F(RegistryApi, AParameterIsObeyedOrRefused) {
   EXPECT_EQ(add("money", request_with(avro_record(R"({"name":"units","type":"long"})", "Money"))), 1);
   EXPECT_EQ(add("a", request_with(avro_record(R"({"name":"total","type":"Money"})"), "AVRO",

@@ -91,6 +91,11 @@ std::string_view path_of(const ApiRequest& request) {
   return path.size() > 1 && path.ends_with('/') ? path.substr(0, path.size() - 1) : path;
 }
 
+std::string_view query_of(const ApiRequest& request) {
+  const size_t mark = request.target.find('?');
+  return mark == std::string_view::npos ? "" : request.target.substr(mark + 1);
+}
+
 Refusable<http::Parameters> decode_parameters(std::string_view pattern, std::string_view path,
                                               std::string_view query) {
   auto parameters = http::read_parameters(pattern, path, query);
@@ -117,12 +122,11 @@ Refusable<void> read_request(const ApiRoute& route, const ApiRequest& request, A
     TRY_ASSIGN(call.subject, read_subject(of_path["subject"]));
   }
   // The lookup by metadata repeats `key` and `value`.
-  if (const size_t mark = request.target.find('?'); mark != std::string_view::npos)
-    for (const std::string& pair :
-         std::vector<std::string>(absl::StrSplit(std::string(request.target.substr(mark + 1)), '&'))) {
-      TRY_ASSIGN(const http::Parameters one, decode_parameters("", "", pair));
-      call.query.insert(one.begin(), one.end());
-    }
+  for (const std::string& pair :
+       std::vector<std::string>(absl::StrSplit(std::string(query_of(request)), '&', absl::SkipEmpty()))) {
+    TRY_ASSIGN(const http::Parameters one, decode_parameters("", "", pair));
+    call.query.insert(one.begin(), one.end());
+  }
   TRY(check_parameters(route, call));
   if (request.method != "POST" && request.method != "PUT") return {};
   if (request.body.empty()) return refuse(Code::kUnprocessable, "The request has no body.");
@@ -171,7 +175,7 @@ Handled run_route(const ApiRoute& route, const ApiRequest& request, ApiCall& cal
 Work work_of(const ApiRequest& request) {
   const ApiRoute* route = kApiRouter.find(request.method, path_of(request));
   const bool only_finds = route && route->handle == register_schema &&
-                          request.target.contains(fmt::format("?{}=true&", kOnlyKnown));
+                          query_of(request).starts_with(fmt::format("{}=true&", kOnlyKnown));
   return route && !only_finds ? route->work : Work::kRead;
 }
 
@@ -189,9 +193,7 @@ bool is_lookup(const Store& store, const ApiRequest& request) {
 std::string target_if_known(const ApiRequest& request) {
   const ApiRoute* route = kApiRouter.find(request.method, path_of(request));
   if (!route || route->handle != register_schema) return {};
-  const size_t mark = request.target.find('?');
-  return fmt::format("{}?{}=true&{}", path_of(request), kOnlyKnown,
-                     mark == std::string_view::npos ? "" : request.target.substr(mark + 1));
+  return fmt::format("{}?{}=true&{}", path_of(request), kOnlyKnown, query_of(request));
 }
 
 Outcome serve_api(const Store& store, const Permissions& permissions, const ApiRequest& request) {

@@ -63,11 +63,7 @@ Status Store::apply(std::string_view key_text, std::optional<std::string_view> v
   }
   note_spelling(key, key_text, !value_text);
   if (!value_text) {
-    settings_.erase(key.text());
-    const Version* known =
-        key.type == KeyType::kSchema ? version(key.subject, key.version, Deleted::kIncluded) : nullptr;
-    if (known) erase(*known);
-    if (!known && key.type == KeyType::kSchema) ++missing_records_;
+    apply_tombstone(key);
     return {};
   }
   TRY_ASSIGN(const json::Value value, json::parse(*value_text, kMaxSchemaDepth));
@@ -88,6 +84,15 @@ Status Store::apply(std::string_view key_text, std::optional<std::string_view> v
     default: settings_.set(key.text(), std::string(*value_text));
   }
   return {};
+}
+
+void Store::apply_tombstone(const RecordKey& key) {
+  settings_.erase(key.text());
+  if (key.type != KeyType::kSchema) return;
+  if (const Version* known = version(key.subject, key.version, Deleted::kIncluded))
+    erase(*known);
+  else
+    ++missing_records_;
 }
 
 Status Store::apply_version(const RecordKey& key, const json::Value& value) {

@@ -56,6 +56,7 @@ class Store {
   using Name = std::tuple<std::string_view, int32_t>;  // points into the entry's version
 
   Status apply(std::string_view key_text, std::optional<std::string_view> value_text);
+  void apply_tombstone(const RecordKey& key);
   Status apply_version(const RecordKey& key, const json::Value& value);
   void apply_subject_deletion(const RecordKey& key, int32_t last_version);
   void apply_noop(const json::Value& value);

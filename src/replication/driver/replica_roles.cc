@@ -60,6 +60,10 @@ bool owes_sync(const Partition& partition) {
          partition.log().synced_end() < partition.log().log_end();
 }
 
+void report_undeletions(Partition& partition, const Undeletions& undeletions) {
+  for (const auto& [first, markers] : undeletions) partition.appender().on_undeleted(first, markers);
+}
+
 }  // namespace
 
 // What the metadata gives this broker to do for a partition.
@@ -194,8 +198,7 @@ void ReplicaRoles::take_role(StepHold hold, PartitionLane& lane, const std::shar
     defence.set_given_up(std::move(role.given_up));
     if (taken.leads) {
       partition->lead(role.term, high_watermark);
-      for (const auto& [first, markers] : role.undeletions)
-        partition->appender().on_undeleted(first, markers);
+      report_undeletions(*partition, role.undeletions);
     } else {
       taken.new_epoch = partition->follow(role.term.epoch, role.leader, high_watermark);
     }

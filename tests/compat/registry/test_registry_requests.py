@@ -38,8 +38,8 @@ def test_slow_checks_delay_no_lookup_and_no_known_registration(context):
     wide = "".join(f"message M{n} {{ {' '.join(f'optional int32 f{k} = {k};' for k in range(1, 9))} }}" for n in range(2000))
     registry.register("wide", wide, "PROTOBUF")
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        slow = [pool.submit(registry.request, "POST", "/compatibility/subjects/wide/versions", {"schemaType": "PROTOBUF", "schema": f"{wide} message N {{}}"})
-                for _ in range(8)]
+        body = {"schemaType": "PROTOBUF", "schema": f"{wide} message N {{}}"}
+        slow = [pool.submit(registry.request, "POST", "/compatibility/subjects/wide/versions", body) for _ in range(8)]
         concurrent.futures.wait(slow, return_when="FIRST_COMPLETED")
         assert registry.register("known", known, "PROTOBUF") == given and registry.call("GET", "schemas", "ids", given)
         assert not all(check.done() for check in slow)

@@ -58,7 +58,8 @@ def test_the_second_mode_only_counts_and_logs(context):
 
 def test_keys_and_record_names(context):
     strategy = "io.confluent.kafka.serializers.subject.{}Strategy"
-    node, registry = validating_node(context, {"confluent.key.schema.validation": "true", "confluent.key.subject.name.strategy": strategy.format("RecordName"),
+    node, registry = validating_node(context, {"confluent.key.schema.validation": "true",
+                                               "confluent.key.subject.name.strategy": strategy.format("RecordName"),
                                                "confluent.value.subject.name.strategy": strategy.format("TopicRecordName")})
     key = framed(registry.register("shop.Order", ORDER), GOOD)
     events = registry.register("orders-shop.Paid", 'syntax = "proto3"; package shop; message Sent {} message Paid {}', "PROTOBUF")
@@ -71,7 +72,8 @@ def test_keys_and_record_names(context):
 def test_a_value_that_takes_too_much_work_is_refused_and_a_large_one_is_not(context):
     node, registry = validating_node(context)
     registry.call("PUT", "config", body={"compatibility": "NONE"})
-    nulls, numbers = registry.register("orders-value", {"type": "array", "items": "null"}), registry.register("orders-value", {"items": {"minimum": 0}}, "JSON")
+    nulls = registry.register("orders-value", {"type": "array", "items": "null"})
+    numbers = registry.register("orders-value", {"items": {"minimum": 0}}, "JSON")
     assert "too much work" in produce(node, [framed(nulls, b"\xfe" * 8 + b"\x01\0")])[1][0]
     assert produce(node, [framed(numbers, json.dumps([1] * 50_000).encode())], gzip=True) == (0, {})
 

@@ -64,7 +64,8 @@ class Protobuf:
         file = descriptor_pb2.FileDescriptorProto(name="order.proto", syntax="proto3")
         order = file.message_type.add(name="Order", enum_type=[{"name": "State", "value": [{"name": "A", "number": 0}]}])
         order.nested_type.add(name="TagsEntry", options={"map_entry": True},
-                              field=[{"name": "key", "number": 1, "type": Field.TYPE_STRING}, {"name": "value", "number": 2, "type": Field.TYPE_INT32}])
+                              field=[{"name": "key", "number": 1, "type": Field.TYPE_STRING},
+                                     {"name": "value", "number": 2, "type": Field.TYPE_INT32}])
         for name in "int32", "sint64", "bool", "float", "double", "fixed32", "string", "bytes":
             for label, suffix in (Field.LABEL_OPTIONAL, ""), (Field.LABEL_REPEATED, "s"):
                 order.field.add(name=f"a_{name}{suffix}", type=Field.Type.Value(f"TYPE_{name.upper()}"), label=label)
@@ -74,10 +75,12 @@ class Protobuf:
         for number, field in enumerate(order.field, 1):
             field.number = number
         self.schema = base64.b64encode(file.SerializeToString()).decode()
-        self.order = message_factory.GetMessageClass(descriptor_pool.DescriptorPool().AddSerializedFile(file.SerializeToString()).message_types_by_name["Order"])
+        built = descriptor_pool.DescriptorPool().AddSerializedFile(file.SerializeToString())
+        self.order = message_factory.GetMessageClass(built.message_types_by_name["Order"])
 
     def value(self, dice, depth=0):
-        values = {"int32": -1, "sint64": dice.getrandbits(62), "bool": True, "float": 0.5, "double": dice.random(), "fixed32": 7, "string": "né €", "bytes": b"\xff"}
+        values = {"int32": -1, "sint64": dice.getrandbits(62), "bool": True, "float": 0.5, "double": dice.random(), "fixed32": 7,
+                  "string": "né €", "bytes": b"\xff"}
         fields = {f"a_{name}": value for name, value in values.items()} | {f"a_{name}s": [value] * 2 for name, value in values.items()}
         return self.order(**dict(dice.sample(list(fields.items()), 6)), state=1, tags={"k": 1},
                           parts=[self.value(dice, 1) for _ in range(0 if depth else dice.randrange(3))])
@@ -95,17 +98,19 @@ class Protobuf:
 
 class Json:
     kind, prefix, stricter = "JSON", b"", ("range of a double",)
-    schema = {"$schema": "http://json-schema.org/draft-07/schema#", "type": "object", "required": ["id", "state"], "additionalProperties": False, "properties": {
+    schema = {"$schema": "http://json-schema.org/draft-07/schema#", "type": "object", "required": ["id", "state"],
+              "additionalProperties": False, "properties": {
         "id": {"type": "integer", "minimum": 1}, "state": {"enum": ["new", "paid"]}, "code": {"type": "string", "pattern": "^[A-Z]{2}[0-9]+$"},
         "note": {"oneOf": [{"type": "null"}, {"type": "string", "maxLength": 12}]}, "sum": {"type": "number", "exclusiveMaximum": 1000},
-        "tags": {"type": "array", "uniqueItems": True, "items": {"type": "string"}}, "parts": {"type": "array", "maxItems": 2, "items": {"$ref": "#"}}}}
+        "tags": {"type": "array", "uniqueItems": True, "items": {"type": "string"}},
+        "parts": {"type": "array", "maxItems": 2, "items": {"$ref": "#"}}}}
 
     def __init__(self):
         self.validator = jsonschema.Draft7Validator(self.schema)
 
     def value(self, dice, depth=0):
-        value = {"id": dice.randint(1, 999), "state": "new", "code": "DE17", "note": dice.choice([None, "né €", "plain text"]), "sum": 12.5, "tags": ["a", "b"],
-                 "parts": [self.value(dice, 1) for _ in range(0 if depth else dice.randrange(3))]}
+        value = {"id": dice.randint(1, 999), "state": "new", "code": "DE17", "note": dice.choice([None, "né €", "plain text"]), "sum": 12.5,
+                 "tags": ["a", "b"], "parts": [self.value(dice, 1) for _ in range(0 if depth else dice.randrange(3))]}
         if dice.random() < 0.3:
             value[dice.choice([*value, "other"])] = dice.choice([None, 0, 1.0, 1000, True, "paid", "x" * 13, [], ["a", "a"], {}])
         return value
@@ -131,7 +136,8 @@ def test_validation_agrees_with_the_libraries(context, count):
         for _ in range(count // PER_BATCH):
             payloads = [form.payload(dice) for _ in range(PER_BATCH)]
             response = node.call("Produce", 9, bodies.produce(form.kind, batch([framed(schema_id, form.prefix + each) for each in payloads])))
-            faults = {each["batch_index"]: each["batch_index_error_message"] for each in response["responses"][0]["partition_responses"][0]["record_errors"]}
+            errors = response["responses"][0]["partition_responses"][0]["record_errors"]
+            faults = {each["batch_index"]: each["batch_index_error_message"] for each in errors}
             for index, payload in enumerate(payloads):
                 if form.accepts(payload) == (index not in faults):
                     seen["both refuse" if index in faults else "both accept"] += 1
