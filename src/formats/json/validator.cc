@@ -10,6 +10,7 @@
 #include "base/utf8.h"
 #include "formats/codec/payload_fault.h"
 #include "formats/json/assertions.h"
+#include "formats/json/value_types.h"
 
 namespace moldau::registry::json_schema {
 namespace {
@@ -41,6 +42,19 @@ const RE2& add_pattern(Patterns& patterns, std::string_view pattern) {
   options.set_max_mem(kMaxPatternMemory);
   options.set_never_capture(true);
   return patterns.try_emplace(pattern, to_re2_syntax(pattern), options).first->second;
+}
+
+// Most subschemas only name a type. That spares the search for each other keyword.
+bool has_the_only_type(const Value& node, const Value& value) {
+  constexpr size_t kMaxMembers = 4;
+  const auto members = members_of(&node);
+  return node.is_object() && members.size() <= kMaxMembers &&
+         std::ranges::all_of(members, [&](const auto& member) {
+           const std::string_view keyword = member.key();
+           if (keyword == "type")
+             return (types_named(json::as_string(&member.value()).value_or("")) & type_of(value)) != 0;
+           return keyword == "description" || keyword == "title" || keyword == "default";
+         });
 }
 
 // A value, and which of its elements or members a subschema has evaluated.
@@ -85,6 +99,7 @@ class Validator {
 
  private:
   Status check_child(Traversal::Step step, const Value& node, const Value& value) {
+    if (has_the_only_type(node, value)) return traversal_.spend(1);
     return traversal_.descend(step, [&] {
       Instance child(value);
       return check(node, child);
