@@ -26,7 +26,7 @@ TEST(Keys, EveryTableIsSortedAndEveryDefaultIsValid) {
     }
   }
   EXPECT_EQ(broker_keys().size(), 437u) << "379 of Apache Kafka, two of its authorizer, and ours";
-  EXPECT_EQ(topic_keys().size(), 42u);
+  EXPECT_EQ(topic_keys().size(), 47u);
 }
 
 TEST(Keys, DocumentationBelongsToTheTableAndNamesKeysWithoutEffect) {

@@ -30,7 +30,7 @@ def used_cluster(context):
     add_tls_listener(cluster.brokers[1], Authority(context.folder / "ca").issue("node"))
     cluster.start()
     moldau_json(cluster, "topic create t --replica-assignment 1:2:3")
-    moldau_json(cluster, "topic create tiered --config remote.storage.enable=true")
+    moldau_json(cluster, "topic create tiered --config remote.storage.enable=true --config confluent.value.schema.validation=true")
     moldau_json(cluster, "produce t", input=b"a\nb\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
     moldau_json(cluster, "topic trim t --before end")

@@ -5,6 +5,7 @@ import pytest
 from confluent_kafka.schema_registry import SchemaRegistryClient, header_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.serialization import SerializationContext
+from compat.recovery.undoing import Store
 from harness import bodies, rdkafka, topics
 from harness.admin_port import metrics
 from harness.batches import batch
@@ -54,6 +55,16 @@ def test_the_second_mode_only_counts_and_logs(context):
     assert produce(node, [b"plain", framed(registry.register("orders-value", ORDER), BAD)]) == (0, {})
     assert metrics(node)['moldau_schema_invalid_records_total{topic="orders"}'] == 2
     wait_until(lambda: "orders-0: accepted a record that fails schema validation: the value has no schema id" in node.log.read_text(), 10, "the log")
+
+
+def test_a_restore_copies_records_unchecked(context):
+    (node, _), store = registry_node(context), Store(context)
+    topics.create_on(node, "orders", [1])
+    assert produce(node, [b"plain"]) == (0, {})
+    topics.alter_configs(node.port, "orders", ON)
+    store.take(node)
+    store.call(node, "restore", "--topic orders --as copy")
+    assert produce(node, [b"plain"], "copy")[0] == INVALID_RECORD and rdkafka.read(node, "copy", 1)[0].value() == b"plain"
 
 
 def test_keys_and_record_names(context):
