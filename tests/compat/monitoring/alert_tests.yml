@@ -264,7 +264,7 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="MoldauRegistryFailing",job="c",instance="b"}', value: 1}
-          - {labels: '{alertname="MoldauInvalidRecords",job="c",topic="often"}', value: 1}
+          - {labels: '{alertname="MoldauInvalidRecords",job="c"}', value: 1}
 
   - name: a controller's pod restarts, and later stays Pending
     interval: 1m

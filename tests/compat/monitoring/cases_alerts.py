@@ -274,7 +274,8 @@ def alerts_fire_for_invalid_records_and_a_registry_that_cannot_start(context):
     node, _ = registry_node(context)
     create_on(node, "t", [1], configs={"confluent.value.schema.validation": "true"})
     recorder = Recorder(context, node)
-    recorder.expect("MoldauInvalidRecords", minutes=12, each_minute=lambda: node.call("Produce", 9, bodies.produce("t", batch([b"plain"]))))
+    recorder.expect("MoldauInvalidRecords", "MoldauProduceFailing", minutes=12,
+                    each_minute=lambda: node.call("Produce", 9, bodies.produce("t", batch([b"plain"]))))
     create_on(node, "_schemas", [1], configs={"cleanup.policy": "delete"})
     recorder.expect("MoldauRegistryFailing", minutes=7)
 

@@ -46,6 +46,8 @@ def test_avro_verdicts_equal_those_of_java(tmp_path):
     assert min(expected.count("COMPATIBLE"), expected.count("INCOMPATIBLE")) > 400
     for (older, newer), java in zip(pairs, expected, strict=True):
         verdict = verdict_on(tmp_path, "avro", older, newer)
+        if verdict["errors"] and all("so the value changes" in error for error in verdict["errors"]):
+            continue  # Java ignores logical types
         assert verdict["compatible"] == (java == "COMPATIBLE"), (verdict, older, newer)
 
 
