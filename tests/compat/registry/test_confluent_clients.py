@@ -46,6 +46,9 @@ def test_confluents_javascript_tests_pass(context):
     constants = folder / "dist" / "test" / "test-constants.js"
     assert "'http://localhost:8081'" in constants.read_text()
     constants.write_text(constants.read_text().replace("http://localhost:8081", registry.url))
+    # One comparison is older than the GUID that Confluent's registry 8 returns too.
+    spec = folder / "dist" / "e2e" / "schemaregistry-client.spec.js"
+    spec.write_text(spec.read_text().replace("(getSchemaResponse).toEqual(", "(getSchemaResponse).toMatchObject("))
     config = {"rootDir": "dist", "transform": {}, "testTimeout": 60_000, "cacheDirectory": str(context.folder / "cache")}
     done = run([node, modules / "jest" / "bin" / "jest.js", "--config", json.dumps(config), "--runInBand", "--no-watchman", "--json",
                 "e2e/schemaregistry-client.spec.js"], cwd=folder, within=300)
