@@ -140,13 +140,14 @@ Handled register_schema(ApiCall& call) {
   const std::optional<int32_t> id = given_number(call, "id");
   const bool imports = mode_in_force(call.store, call.subject) == "IMPORT";
   const bool only_known = call.flag(kOnlyKnown);
-  if (imports && id && !only_known) return import_schema(call, candidate, *id);
+  const auto not_known = refuse(Code::kNoSchema, "Schema not found");
+  if (imports && id) return only_known ? not_known : import_schema(call, candidate, *id);
   const Versions live = call.store.versions_of(call.subject, Deleted::kLeftOut);
   const Version* found = candidate.find_in(live);
-  if (found && !(imports && id) && id.value_or(found->id) == found->id &&
+  if (found && id.value_or(found->id) == found->id &&
       given_number(call, "version").value_or(found->number) == found->number)
     return registered(*found);
-  if (only_known) return refuse(Code::kNoSchema, "Schema not found");
+  if (only_known) return not_known;
   if (imports || id)
     return refuse(Code::kNotPermitted, fmt::format("Subject {} is not in {} mode", call.subject,
                                                    imports ? "read-write" : "import"));

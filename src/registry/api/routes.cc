@@ -186,8 +186,10 @@ bool is_lookup(const Store& store, const ApiRequest& request) {
       !absl::SimpleAtoi(std::string(path.substr(kIdPath.size())), &id))
     return false;
   const Version* found = store.first_with_id(id);
-  return !found || (found->schema->type != SchemaType::kProtobuf &&
-                    found->schema->text.size() <= kMaxLookupBytes && !request.target.contains("resolved"));
+  if (!found) return true;
+  const Schema& schema = *found->schema;
+  const bool may_be_resolved = !schema.references.empty() && !query_of(request).empty();
+  return schema.type != SchemaType::kProtobuf && schema.text.size() <= kMaxLookupBytes && !may_be_resolved;
 }
 
 std::string target_if_known(const ApiRequest& request) {
