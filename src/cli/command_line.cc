@@ -109,7 +109,9 @@ CommandSyntax syntax_of(const CLI::App& app) {
       .description = app.get_description(),
       .heading = equal_ignoring_case(app.get_group(), "Subcommands") ? "Commands" : app.get_group(),
       .needs_subcommand = app.get_require_subcommand_min() > 0};
-  for (const CLI::Option* option : app.get_options())
+  // An option without a group is hidden. Only this program passes those, to itself.
+  for (const CLI::Option* option :
+       app.get_options([](const CLI::Option* each) { return !each->get_group().empty(); }))
     (option->get_positional() ? syntax.arguments : syntax.options)
         .push_back(option_syntax(*option, option == app.get_help_ptr()));
   for (const CLI::App* sub : app.get_subcommands([](const CLI::App*) { return true; }))

@@ -15,6 +15,7 @@
 #include "cli/mirror/mirror_command.h"
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
+#include "cli/playground/fault_file.h"
 #include "cli/protocol_command.h"
 #include "cli/registry/schema_command.h"
 #include "cli/run/run_command.h"
@@ -143,6 +144,7 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
       "--container", start.in_container,
       "as in the image: by default, private networks need no login and the admin port listens on all "
       "addresses; the node prints Kafka's ready lines");
+  start_app->add_option(cli::playground::kFaultsOption, start.faults_folder)->group("");
 
   std::vector<Subcommand> commands;
   commands = subcommands(start.environment, [&] { return program_syntax(app, commands); });

@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "base/planted_bug.h"
+#include "cli/playground/fault_file.h"
 #include "cmd/machine_options.h"
 #include "cmd/misplaced_data.h"
 #include "cmd/node_console.h"
@@ -99,6 +100,11 @@ int run_start(const StartCommand& command) {
   if (const Status in_place = check_data_is_in_place(*options, command.file); !in_place)
     return report_failure(style, in_place.error().message);
   options->version = kVersion;
+  if (!command.faults_folder.empty()) {
+    const auto faults = cli::playground::map_parents_fault_file(command.faults_folder);
+    if (!faults) return report_failure(style, faults.error().message);
+    options->faults = *faults;
+  }
   if (command.in_container) open_default_admin_port(*options);
   options->console_token = options->text(server::kConsoleTokenKey);
   if (options->console_token.empty()) options->console_token = io::PosixRandom().uuid().text();

@@ -12,6 +12,7 @@ struct StartCommand {
   std::string log_format;                     // overrides moldau.log.format, unless it is empty
   std::vector<std::string_view> environment;  // NAME=value: between the file and the overrides
   bool in_container = false;
+  std::string faults_folder;  // of the `moldau run` or playground that starts this node; else empty
 };
 
 // Returns the process's exit code: 0 after a clean stop.

@@ -9,6 +9,7 @@
 #include "config/value.h"
 #include "io/fan_out.h"
 #include "net/login/listener_mechanisms.h"
+#include "server/faults/fault_hook.h"
 
 namespace moldau::server {
 
@@ -310,14 +311,17 @@ void ClientSide::open_controllers(api::Services& services) {
     if (mechanisms) mechanisms->serve(services.images);
   broker_handlers_ = std::make_unique<api::Dispatcher>(services, protocol::ListenerKind::kBroker);
   controller_handlers_ = std::make_unique<api::Dispatcher>(services, protocol::ListenerKind::kController);
+  if (options_.faults)
+    fault_hook_ = std::make_unique<FaultHook>(open_.watch(), *options_.faults, *broker_handlers_,
+                                              services.images, lanes_.size());
   open(&Lane::controllers, *controller_handlers_);
 }
 
 void ClientSide::open_brokers() {
-  open(&Lane::clients, *broker_handlers_);
+  open(&Lane::clients, fault_hook_ ? *fault_hook_ : *broker_handlers_);
 }
 
-void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
+void ClientSide::open(Table Lane::*table, api::RequestHandler& handlers) {
   const bool controllers = table == &Lane::controllers;
   for (io::Lane* at : lanes_of(controllers)) {
     at->run([this, at, table, controllers, &handlers] {

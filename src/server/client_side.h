@@ -70,7 +70,7 @@ class ClientSide {
   void close_excess();
   using Table = std::unique_ptr<net::ConnectionTable>;
   std::vector<io::Lane*> lanes_of(bool controllers) const;
-  void open(Table Lane::*table, api::Dispatcher& handlers);
+  void open(Table Lane::*table, api::RequestHandler& handlers);
   void accepted(io::Lane& lane, size_t listener, std::unique_ptr<io::Socket> socket);
   bool is_trusted(size_t listener, const io::Socket& socket) const;
   void hold_stranger(io::Lane& lane, size_t listener, std::unique_ptr<io::Socket> socket);
@@ -92,6 +92,7 @@ class ClientSide {
   net::ConnectionOptions connection_options_;
   std::function<void(const io::Endpoint&)> on_controller_close_;
   std::unique_ptr<api::Dispatcher> broker_handlers_, controller_handlers_;  // null until they are opened
+  std::unique_ptr<api::RequestHandler> fault_hook_;                         // null in an ordinary node
   std::vector<std::unique_ptr<Lane>> lanes_;
   std::vector<std::unique_ptr<io::Listener>> listeners_;  // in the order of options.listeners
   std::vector<sasl::ListenerMechanisms*> sasl_;           // likewise; null without SASL

@@ -13,8 +13,9 @@ def blocks(page, language):
 
 
 def example(language):
-    (text,) = blocks("docs/start/tests.md", language)
-    return text
+    """All blocks of the page on tests, as one file."""
+    first, *others = blocks("docs/start/tests.md", language)
+    return first + "".join(line for text in others for line in text.splitlines(True) if not (line.startswith("import") and line in first))
 
 
 def commands(page):

@@ -1,5 +1,5 @@
 import { execFile, spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -21,6 +21,32 @@ export interface Options {
   keep?: boolean;
   /** Turns on the built-in schema registry. */
   schemaRegistry?: boolean;
+  /** Clients must log in, and the ACLs of `apply` are enforced. */
+  logins?: boolean;
+}
+
+/** Which requests a rule hits. */
+export interface Match {
+  /** How many, on all nodes together. The default is 1, and Infinity means all. */
+  count?: number;
+  topic?: string;
+  group?: string;
+  clientId?: string;
+}
+
+export interface Rule {
+  /** How many requests it has hit so far. */
+  fired(): Promise<number>;
+  clear(): Promise<void>;
+}
+
+/** For the constructor of KafkaJS, and of Confluent's client that resembles it. */
+export interface Login {
+  brokers: string[];
+  sasl:
+    | { mechanism: "plain"; username: string; password: string }
+    | { mechanism: "scram-sha-256"; username: string; password: string }
+    | { mechanism: "scram-sha-512"; username: string; password: string };
 }
 
 /** One or three nodes, numbered from 1. Each promise resolves once the action has taken effect. */
@@ -28,7 +54,7 @@ export interface Cluster {
   bootstrapServers: string;
   brokers: string[];
   console: string | null;
-  /** Null if the registry is off. With three nodes, three URLs separated by commas. */
+  /** Null if the registry is off. */
   schemaRegistryUrl: string | null;
   folder: string;
   kill(node: number): Promise<void>;
@@ -36,6 +62,17 @@ export interface Cluster {
   start(node: number): Promise<void>;
   pause(node: number): Promise<void>;
   resume(node: number): Promise<void>;
+  /** The settings of a user of `apply`. `moldau-run` is a super user. */
+  login(user: string): Login;
+  /** The next requests of an API, such as "Produce", get the error and have no effect. */
+  fail(api: string, error: string | number, match?: Match): Promise<Rule>;
+  delay(api: string, milliseconds: number, match?: Match): Promise<Rule>;
+  /** The node carries the request out, and closes the connection instead of responding. */
+  dropResponse(api: string, match?: Match): Promise<Rule>;
+  /** Resolves to the new leader. */
+  moveLeader(topic: string, options?: { partition?: number; to?: number }): Promise<number>;
+  /** Removes the members that match, by default all. Resolves to their ids. */
+  expireMember(group: string, options?: { memberId?: string; clientId?: string }): Promise<string[]>;
   /** Ends all nodes and deletes their data, unless `keep` is set. */
   close(): Promise<void>;
 }
@@ -57,6 +94,49 @@ function explained(error: NodeJS.ErrnoException): Error {
   return new Error(`Cannot run ${program}, which needs a Linux with glibc. ${ELSEWHERE}`, { cause: error });
 }
 
+type Value = string | number | boolean;
+
+/** Runs an action of `moldau playground`. Each option's name loses its capitals, as in --client-id. */
+async function playground<Row>(
+  folder: string,
+  action: string,
+  words: Value[],
+  options: Record<string, Value | undefined> = {},
+): Promise<[Row, ...Row[]]> {
+  const given = Object.entries(options)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}=${String(value)}`);
+  const line = ["playground", action, `--dir=${folder}`, "--format=json", ...given, "--", ...words.map(String)];
+  return JSON.parse((await promisify(execFile)(program, line)).stdout) as [Row, ...Row[]];
+}
+
+async function addRule(folder: string, action: string, words: Value[], match: Match = {}): Promise<Rule> {
+  const always = match.count === Infinity ? { count: undefined, always: true } : {};
+  const [{ id }] = await playground<{ id: number }>(folder, action, words, { ...match, ...always });
+  return {
+    fired: async () => (await playground<{ fired: number }>(folder, "faults", [id]))[0].fired,
+    async clear() {
+      await playground(folder, "clear-faults", [id]);
+    },
+  };
+}
+
+function readLogin(folder: string | null, user: string): Login {
+  if (folder === null) throw new Error("the nodes have no logins; pass logins: true to start");
+  const file = join(folder, `${user.replace(/[%/]/g, encodeURIComponent)}.json`);
+  if (!existsSync(file)) throw new Error(`the applied files have neither a user ${user} nor an ACL for one`);
+  type Key = "bootstrap.servers" | "sasl.mechanism" | "sasl.username" | "sasl.password";
+  const settings = JSON.parse(readFileSync(file, "utf8")) as Record<Key, string>;
+  return {
+    brokers: settings["bootstrap.servers"].split(","),
+    sasl: {
+      mechanism: settings["sasl.mechanism"].toLowerCase() as Login["sasl"]["mechanism"],
+      username: settings["sasl.username"],
+      password: settings["sasl.password"],
+    },
+  };
+}
+
 /** Starts a temporary broker or cluster. It ends with this process at the latest, and does not keep it alive. */
 export async function start({
   nodes = 1,
@@ -66,6 +146,7 @@ export async function start({
   port,
   keep,
   schemaRegistry,
+  logins,
 }: Options = {}): Promise<Cluster> {
   checkMachine();
   const options = [
@@ -76,6 +157,7 @@ export async function start({
     ...(port === undefined ? [] : [`--port=${port}`]),
     ...(keep ? ["--keep"] : []),
     ...(schemaRegistry ? ["--schema-registry"] : []),
+    ...(logins ? ["--logins"] : []),
   ];
   const child = spawn(program, ["run", ...options], { stdio: ["ignore", "pipe", "pipe"], detached: true });
   const ended = new Promise((resolve) => child.once("exit", resolve));
@@ -94,22 +176,32 @@ export async function start({
     bootstrap_server: string;
     console: string | null;
     schema_registry_url: string | null;
+    logins: string | null;
     folder: string;
   };
+  const { folder } = addresses;
   const control = (action: string) => async (node: number) => {
-    await promisify(execFile)(program, ["playground", action, String(node), "--dir", addresses.folder]);
+    await playground(folder, action, [node]);
   };
   return {
     bootstrapServers: addresses.bootstrap_server,
     brokers: addresses.bootstrap_server.split(","),
     console: addresses.console,
     schemaRegistryUrl: addresses.schema_registry_url,
-    folder: addresses.folder,
+    folder,
     kill: control("kill"),
     stop: control("stop"),
     start: control("start"),
     pause: control("pause"),
     resume: control("resume"),
+    login: (user) => readLogin(addresses.logins, user),
+    fail: (api, error, match) => addRule(folder, "fail", [api, error], match),
+    delay: (api, milliseconds, match) => addRule(folder, "delay", [api, milliseconds / 1000], match),
+    dropResponse: (api, match) => addRule(folder, "drop-response", [api], match),
+    moveLeader: async (topic, which) =>
+      (await playground<{ leader: number }>(folder, "move-leader", [topic], which))[0].leader,
+    expireMember: async (group, which) =>
+      (await playground<{ member_id: string }>(folder, "expire-member", [group], which)).map((row) => row.member_id),
     async close() {
       child.ref();
       child.kill();

@@ -12,14 +12,30 @@ import subprocess
 import sys
 import threading
 from collections.abc import Mapping, Sequence
+from typing import Any
 
-__all__ = ["PROGRAM", "Cluster", "Error", "start"]
+__all__ = ["PROGRAM", "Cluster", "Error", "Rule", "start"]
 
 PROGRAM = str(pathlib.Path(__file__).parent / "bin" / "moldau")
 
 
 class Error(RuntimeError):
     """The program has failed. The text is what it printed."""
+
+
+class Rule:
+    """A fault that applies to the next requests that match it, on any node."""
+
+    def __init__(self, folder: pathlib.Path, number: int) -> None:
+        self._folder, self._number = folder, number
+
+    @property
+    def fired(self) -> int:
+        """How many requests it has hit so far."""
+        return int(_playground(self._folder, "faults", self._number)[0]["fired"])
+
+    def clear(self) -> None:
+        _playground(self._folder, "clear-faults", self._number)
 
 
 class Cluster:
@@ -41,12 +57,44 @@ class Cluster:
         addresses = json.loads(line)
         self.bootstrap_servers: str = addresses["bootstrap_server"]
         self.console: str | None = addresses["console"]
-        # With three nodes, three URLs separated by commas, as Confluent's clients take them.
         self.schema_registry_url: str | None = addresses["schema_registry_url"]
         self.folder = pathlib.Path(addresses["folder"])
+        self._logins: str | None = addresses["logins"]
 
     def create_topic(self, name: str, partitions: int = 1, config: Mapping[str, object] | None = None) -> None:
-        _call("topic", "create", "-b", self.bootstrap_servers, f"--partitions={partitions}", *_settings("--config", config), "--", name)
+        login = [f"--command-config={self._logins}/moldau-run.properties"] if self._logins else []
+        _call("topic", "create", "-b", self.bootstrap_servers, *login, f"--partitions={partitions}", *_settings("--config", config), "--", name)
+
+    def login(self, user: str) -> dict[str, str]:
+        """The settings with which confluent-kafka connects as this user. `moldau-run` is a super user."""
+        if not self._logins:
+            raise Error("the nodes have no logins; pass logins=True to moldau.start")
+        try:
+            return dict(json.loads(pathlib.Path(self._logins, user.replace("%", "%25").replace("/", "%2F") + ".json").read_bytes()))
+        except FileNotFoundError:
+            raise Error(f"the applied files have neither a user {user} nor an ACL for one") from None
+
+    def fail(self, api: str, error: str | int, *, count: int | None = 1, topic: str | None = None, group: str | None = None,
+             client_id: str | None = None) -> Rule:
+        """The next `count` requests of an API, such as "Produce", get the error and have no effect. None means all."""
+        return self._rule("fail", api, error, count=count, topic=topic, group=group, client_id=client_id)
+
+    def delay(self, api: str, seconds: float, *, count: int | None = 1, topic: str | None = None, group: str | None = None,
+              client_id: str | None = None) -> Rule:
+        return self._rule("delay", api, seconds, count=count, topic=topic, group=group, client_id=client_id)
+
+    def drop_response(self, api: str, *, count: int | None = 1, topic: str | None = None, group: str | None = None,
+                      client_id: str | None = None) -> Rule:
+        """The node carries the request out, and closes the connection instead of responding."""
+        return self._rule("drop-response", api, count=count, topic=topic, group=group, client_id=client_id)
+
+    def move_leader(self, topic: str, partition: int = 0, *, to: int | None = None) -> int:
+        """Returns the new leader."""
+        return int(_playground(self.folder, "move-leader", topic, partition=partition, to=to)[0]["leader"])
+
+    def expire_member(self, group: str, *, member_id: str | None = None, client_id: str | None = None) -> list[str]:
+        """Removes the members that match, by default all. Returns their ids."""
+        return [row["member_id"] for row in _playground(self.folder, "expire-member", group, member_id=member_id, client_id=client_id)]
 
     def kill(self, node: int) -> None:
         self._control("kill", node)
@@ -74,7 +122,10 @@ class Cluster:
         self.close()
 
     def _control(self, action: str, node: int) -> None:
-        _call("playground", action, str(node), "--dir", str(self.folder))
+        _playground(self.folder, action, node)
+
+    def _rule(self, action: str, *arguments: object, **options: object) -> Rule:
+        return Rule(self.folder, _playground(self.folder, action, *arguments, always=options["count"] is None or None, **options)[0]["id"])
 
     def _read_errors(self) -> None:
         assert self._process.stderr
@@ -90,11 +141,13 @@ class Cluster:
 
 
 def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
-          apply: str | os.PathLike[str] | None = None, port: int | None = None, keep: bool = False, schema_registry: bool = False) -> Cluster:
+          apply: str | os.PathLike[str] | None = None, port: int | None = None, keep: bool = False, schema_registry: bool = False,
+          logins: bool = False) -> Cluster:
     """`topics` maps names to numbers of partitions. `config` has keys of server.properties. `apply` names a file for `moldau apply`.
 
     `port` is that of node 1, and further nodes take the next ones. `keep` keeps the folder with the nodes' data and logs.
     `schema_registry` turns on the built-in registry, whose address is then the cluster's `schema_registry_url`.
+    With `logins`, clients must log in and the ACLs of `apply` are enforced; the cluster's `login` gives each user's settings.
     """
     arguments = [f"--nodes={nodes}", *(f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items())]
     if apply is not None:
@@ -105,6 +158,8 @@ def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Ma
         arguments.append("--keep")
     if schema_registry:
         arguments.append("--schema-registry")
+    if logins:
+        arguments.append("--logins")
     return Cluster([*arguments, *_settings("--override", config)])
 
 
@@ -112,7 +167,13 @@ def _settings(option: str, config: Mapping[str, object] | None) -> list[str]:
     return [f"{option}={key}={value}" for key, value in (config or {}).items()]
 
 
-def _call(*arguments: str) -> None:
+def _playground(folder: pathlib.Path, action: str, *arguments: object, **options: object) -> Any:
+    given = [f"--{name.replace('_', '-')}={value}" for name, value in options.items() if value is not None]
+    return json.loads(_call("playground", action, f"--dir={folder}", "--format=json", *given, "--", *map(str, arguments)))
+
+
+def _call(*arguments: str) -> str:
     done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True)
     if done.returncode != 0:
         raise Error(done.stderr.strip())
+    return done.stdout

@@ -13,11 +13,13 @@
 #include "cli/apply/spec_schemas.h"
 #include "cli/apply/spec_surplus.h"
 #include "cli/apply/spec_writer.h"
+#include "cli/apply/test_run_spec.h"
 #include "cli/apply/yaml_tree.h"
 #include "cli/command_line.h"
 #include "cli/security/option_checks.h"
 #include "cli/security/password_input.h"
 #include "operations/access/unmatched.h"
+#include "operations/admin/assignments.h"
 #include "operations/admin/config_risks.h"
 
 namespace moldau::cli {
@@ -26,6 +28,7 @@ namespace {
 struct ApplyOptions {
   std::vector<std::string> paths, scope;
   bool dry_run = false, check = false, prune = false, yes = false, update_passwords = false;
+  std::string run_folder;  // of the `moldau run` that calls this command; else empty
 
   bool writes() const { return !dry_run && !check; }
 };
@@ -36,9 +39,15 @@ class FileApplier {
       : session_(session), cluster_(session.cluster), options_(options) {}
 
   Status run() {
-    TRY_ASSIGN(const ClusterSpec wanted, read_files());
+    TRY_ASSIGN(ClusterSpec wanted, read_files());
     warn(suspicious_names(wanted));
     TRY(cluster_.learn_brokers());
+    if (!options_.run_folder.empty()) {
+      const auto read = [this](const ClusterSpec::User& user) { return password_of(user); };
+      TRY_ASSIGN(const SpecWarnings left_out,
+                 fit_to_test_run(options_.run_folder, cluster_, read, wanted, passwords_));
+      warn(left_out);
+    }
     TRY(report(schemas_.plan(session_, wanted.schemas)));
     TRY(report(despite_races([&] { return plan(wanted); })));
     Table table = changes_.table;
@@ -246,6 +255,9 @@ class FileApplier {
 
   // A client may ask any broker first. Brokers learn of topics in the order of their creation.
   void await_other_brokers(const ClusterSpec& written) {
+    // A test logs in at once, and users and ACLs are written last.
+    if (!options_.run_folder.empty())
+      for (const auto& entry : cluster_.brokers()) await_current_metadata(cluster_, entry.first);
     protocol::MetadataRequest request{.allow_auto_topic_creation = false};
     for (const auto& [name, topic] : written.resources)
       if (topic.is_new) request.topics.emplace().emplace_back().name = name.second;
@@ -315,6 +327,7 @@ void add_apply_options(CommandLine& line) {
                "do not ask before removing anything, or before a change that deletes records");
   app.add_flag("--update-passwords", options->update_passwords,
                "set the passwords also where they are the same, which makes their clients connect again");
+  app.add_option(kTestRunOption, options->run_folder)->group("");
 }
 
 Status export_spec(Session& session) {

@@ -33,8 +33,11 @@ struct ClusterSpec {
     Credentials credentials{};  // 0 iterations: not given
     std::string password_file{}, password_variable{};
     std::optional<bool> has_wanted_password{};  // of a cluster's user; none: unknown
+    bool has_given_password = false;            // by a test run
 
-    bool names_password() const { return !password_file.empty() || !password_variable.empty(); }
+    bool names_password() const {
+      return has_given_password || !password_file.empty() || !password_variable.empty();
+    }
   };
   struct Quota {
     SourceLine line{};

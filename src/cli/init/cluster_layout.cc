@@ -22,6 +22,7 @@ namespace {
 constexpr int kInitClientPort = 9092, kInitControllerPort = 9093, kInitBrokerPort = 9094,
               kInitRegistryPort = 8081, kInitAdminPort = 9404;
 constexpr std::string_view kScramEntry = "org.apache.kafka.common.security.scram.ScramLoginModule required";
+constexpr std::string_view kPlainEntry = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 
 std::string at_port(const std::string& host, int port) {
   return io::Endpoint{host, static_cast<uint16_t>(port)}.text();
@@ -29,12 +30,6 @@ std::string at_port(const std::string& host, int port) {
 
 std::string as_property(std::string_view value) {
   return absl::StrReplaceAll(std::string(value), {{"\\", "\\\\"}});
-}
-
-std::string scram_login(std::string_view user, std::string_view password) {
-  return as_property(
-      fmt::format(R"({} username="{}" password="{}";)", kScramEntry, user,
-                  absl::StrReplaceAll(std::string(password), {{"\\", "\\\\"}, {"\"", "\\\""}})));
 }
 
 bool is_host_name(std::string_view host) {
@@ -49,6 +44,15 @@ bool is_host_name(std::string_view host) {
 }
 
 }  // namespace
+
+std::string jaas_login(std::string_view mechanism, std::string_view user, std::string_view password) {
+  const auto escaped = [](std::string_view text) {
+    return absl::StrReplaceAll(std::string(text), {{"\\", "\\\\"}, {"\"", "\\\""}});
+  };
+  return as_property(fmt::format(R"({} username="{}" password="{}";)",
+                                 mechanism == "PLAIN" ? kPlainEntry : kScramEntry, escaped(user),
+                                 escaped(password)));
+}
 
 bool is_ip_address(std::string_view host) {
   return authorizer::Address::parse(host).bits != 0;
@@ -146,7 +150,8 @@ super.users=User:{node_user};User:{admin_user}
       fmt::arg("registry", at_port(bound, kInitRegistryPort)),
       fmt::arg("admin", at_port(is_here ? host : "127.0.0.1", kInitAdminPort)),
       fmt::arg("config", as_property(is_here ? node.folder : layout.config_dir)),
-      fmt::arg("entry", kScramEntry), fmt::arg("login", scram_login(kInitNodeUser, node.node_password)),
+      fmt::arg("entry", kScramEntry),
+      fmt::arg("login", jaas_login("SCRAM-SHA-512", kInitNodeUser, node.node_password)),
       fmt::arg("node_user", kInitNodeUser), fmt::arg("admin_user", kInitAdmin));
   if (is_controller)
     text += "# Only a new cluster reads this key.\nmoldau.initial.users=" + node.initial_users + "\n";
@@ -177,7 +182,7 @@ schema.registry.ssl.truststore.location={authority}
 basic.auth.credentials.source=SASL_INHERIT
 )",
       fmt::arg("servers", layout.bootstrap_servers()), fmt::arg("authority", as_property(authority)),
-      fmt::arg("login", scram_login(kInitAdmin, password)),
+      fmt::arg("login", jaas_login("SCRAM-SHA-512", kInitAdmin, password)),
       fmt::arg("registry", layout.addresses("https://", kInitRegistryPort)));
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/escape.h"
 #include "cli/command_line.h"
+#include "cli/playground/actions.h"
 #include "cli/playground/description.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
@@ -19,12 +20,7 @@
 namespace moldau::cli::playground {
 namespace {
 
-constexpr std::string_view kPlaygroundProperties =
-    "remote.log.storage.system.enable=true\n"
-    "rsm.config.storage.root=../bucket\n"
-    "rlmm.config.remote.log.metadata.topic.num.partitions=3\n";
-
-constexpr int kMaxRegistryPort = 65536 - kNodeCount;
+constexpr int kMaxRegistryPort = 65535 - kNodeCount;
 
 class Command {
  public:
@@ -34,7 +30,7 @@ class Command {
     CLI::App app(std::string(kDescription), name_);
     add_options(app);
     if (const auto code = parse_arguments(app, args, out_, err_)) return *code;
-    if (verb_) name_ += fmt::format(" {}", name_of(*verb_));
+    for (const CLI::App* action : app.get_subcommands()) name_ += " " + action->get_name();
     const Status done = execute();
     if (done) return kDone;
     warn(done.error().message);
@@ -70,7 +66,7 @@ class Command {
         ->allow_extra_args(false);
     app.add_flag("--schema-registry", has_registry_, "also serve the schema registry");
     app.add_option("--schema-registry-port", registry_port_,
-                   "its port on node 1; the other nodes use the next two")
+                   "the registry's port; the nodes use the next three")
         ->check(CLI::Range(1, kMaxRegistryPort).description(""))
         ->needs("--schema-registry")
         ->capture_default_str();
@@ -84,33 +80,49 @@ class Command {
         {Verb::kStart, "start a node that was stopped or killed"}};
     for (const auto& entry : kActions) {
       const Verb verb = entry.first;
-      CLI::App& action = *app.add_subcommand(std::string(name_of(verb)), entry.second);
-      action.callback([this, verb] { verb_ = verb; });
+      CLI::App& action = add_action(app, std::string(name_of(verb)), entry.second, [this, verb] {
+        return control({verb, node_});
+      });
       if (verb != Verb::kStatus)
         action.add_option("NODE", node_, "1, 2 or 3")->required()->check(CLI::Range(1, kNodeCount));
-      add_common_options(action);
-      add_seconds_option(action, "--timeout", timeout_s_, 0.001, "seconds to wait for the result");
     }
+    const AddAction add = [&](const char* name, const char* description, RunningAction run) -> CLI::App& {
+      return add_action(app, name, description, [this, run = std::move(run)]() -> Status {
+        TRY_ASSIGN(const Snapshot snapshot, call({}));
+        return run({setup_.folder, snapshot, from_seconds(timeout_s_), format(), out_});
+      });
+    };
+    add_rule_actions(add);
+    add_request_actions(add);
+  }
+
+  CLI::App& add_action(CLI::App& app, const std::string& name, const char* description,
+                       std::function<Status()> run) {
+    CLI::App& action = *app.add_subcommand(name, description);
+    action.callback([this, run = std::move(run)] { action_ = run; });
+    add_common_options(action);
+    add_seconds_option(action, "--timeout", timeout_s_, 0.001, "seconds to wait for the result");
+    return action;
   }
 
   Status execute() {
-    if (const char* run = std::getenv(kRunFolderVariable); run && verb_ && setup_.folder.empty())
+    if (const char* run = std::getenv(kRunFolderVariable); run && action_ && setup_.folder.empty())
       setup_.folder = run;
     TRY_ASSIGN(setup_.folder, resolve_folder(setup_.folder));
     if (has_registry_) setup_.ports.registry = registry_port_;
-    if (!verb_) return run_playground();
+    if (!action_) return run_playground();
     if (setup_.fresh || !setup_.overrides.empty() || setup_.ports != Ports{})
       return invalid_request(
           "--fresh, --override, --schema-registry and the ports apply only to `moldau playground` without an "
           "action");
-    return control({*verb_, node_});
+    return action_();
   }
 
   Status run_playground() {
     TRY(check_ports(setup_.ports));
     TRY(check_overrides(setup_.overrides));
     TRY_ASSIGN(setup_.program, path_of_this_program());
-    setup_.properties = kPlaygroundProperties;
+    setup_.properties = kTieringProperties;
     const auto report = [this](const std::string& event) { warn(event); };
     Supervisor supervisor(setup_, {report, report});
     Status started = start(supervisor);
@@ -176,8 +188,10 @@ class Command {
   }
 
   void print_snapshot(const Snapshot& snapshot) {
-    print(out_, format_ == "json" ? Format::kJson : Format::kTable, describe_nodes(snapshot, setup_.folder));
+    print(out_, format(), describe_nodes(snapshot, setup_.folder));
   }
+
+  Format format() const { return format_ == "json" ? Format::kJson : Format::kTable; }
 
   void warn(std::string_view message) {
     out_.flush();
@@ -188,7 +202,7 @@ class Command {
   std::ostream& err_;
   std::string name_ = "moldau playground", format_ = "table";
   Setup setup_;
-  std::optional<Verb> verb_;  // none: run the playground
+  std::function<Status()> action_;  // none: run the playground
   int node_ = 0;
   int registry_port_ = kRegistryPort;
   bool has_registry_ = false;

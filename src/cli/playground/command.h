@@ -1,4 +1,4 @@
-// `moldau playground`: a cluster of three nodes on this machine, and the commands that stop, kill, pause, resume and start them.
+// `moldau playground`: a cluster of three nodes on this machine, and the commands that make them fail.
 #pragma once
 #include <iosfwd>
 #include <span>
@@ -10,7 +10,7 @@
 namespace moldau::cli::playground {
 
 inline constexpr std::string_view kDescription =
-    "run three nodes on this machine; stop, kill, pause and start them";
+    "run three nodes on this machine, and make them fail on request";
 
 // Returns the exit code: 0 done, 1 refused or failed, 2 wrong use.
 int run_command(std::span<const std::string> args, std::ostream& out, std::ostream& err);

@@ -41,17 +41,13 @@ std::optional<Request> decode_request(std::string_view text) {
 
 std::string encode_response(const Result<Snapshot>& response) {
   if (!response) return std::string(kErrorPrefix) + response.error().message;
-  std::string text = fmt::format("ok {} {}", response->ports.bootstrap, response->ports.admin);
+  std::string text =
+      fmt::format("ok {} {} {}", response->ports.bootstrap, response->ports.admin, response->ports.registry);
   for (const Snapshot::Node& node : response->nodes)
     text += fmt::format(" {} {}", name_of(node.state), node.pid);
   text += " console=" + response->console_token;
   for (const NodePorts& node : response->ports.chosen)
-    text += fmt::format(" {} {} {}", node.broker, node.controller, node.admin);
-  // Last, and after a word, so that an older program reads the rest.
-  if (response->ports.of(1).registry > 0) {
-    text += fmt::format(" registry {}", response->ports.registry);
-    for (const NodePorts& node : response->ports.chosen) text += fmt::format(" {}", node.registry);
-  }
+    text += fmt::format(" {} {} {} {}", node.broker, node.controller, node.admin, node.registry);
   return text;
 }
 
@@ -61,7 +57,7 @@ Result<Snapshot> decode_response(std::string_view text) {
   std::istringstream in{std::string(text)};
   std::string word;
   Snapshot snapshot;
-  in >> word >> snapshot.ports.bootstrap >> snapshot.ports.admin;
+  in >> word >> snapshot.ports.bootstrap >> snapshot.ports.admin >> snapshot.ports.registry;
   bool valid = word == "ok" && check_ports(snapshot.ports).has_value();
   for (Snapshot::Node& node : snapshot.nodes) {
     in >> word >> node.pid;
@@ -70,11 +66,8 @@ Result<Snapshot> decode_response(std::string_view text) {
     if (valid) node.state = static_cast<NodeState>(name - std::begin(kStateNames));
   }
   if (in >> word && word.starts_with("console=")) snapshot.console_token = word.substr(word.find('=') + 1);
-  for (NodePorts node; in >> node.broker >> node.controller >> node.admin;)
+  for (NodePorts node; in >> node.broker >> node.controller >> node.admin >> node.registry;)
     snapshot.ports.chosen.push_back(node);
-  in.clear();
-  if (in >> word && word == "registry" && in >> snapshot.ports.registry)
-    for (NodePorts& node : snapshot.ports.chosen) in >> node.registry;
   if (!valid || snapshot.ports.node_count() > kNodeCount)
     return fail(ErrorCode::kCorruptMessage,
                 "the playground's response cannot be read; is it of another release?");

@@ -28,7 +28,8 @@ TEST(PlaygroundControl, ASingleNodeHasItsOwnPortsAndIsAMajority) {
 TEST(PlaygroundControl, OnlyTheThreeNodesCanBeNamed) {
   for (const char* text : {"", "kill", "kill 0", "kill -1", "kill 4", "kill 12345", "kill 1 ", "reboot 1"})
     EXPECT_FALSE(decode_request(text)) << text;
-  for (const char* text : {"", "ok", "ok 9092 9404 running 1", "ok 9092 9404 running 1 flying 2 running 3"})
+  for (const char* text :
+       {"", "ok", "ok 9092 9404 0 running 1", "ok 9092 9404 0 running 1 flying 2 running 3"})
     EXPECT_FALSE(decode_response(text)) << text;
 }
 

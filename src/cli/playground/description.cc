@@ -1,6 +1,7 @@
 #include "cli/playground/description.h"
 
 #include "cli/playground/folder.h"
+#include "cli/playground/logins.h"
 #include "http/url.h"
 
 namespace moldau::cli::playground {
@@ -15,7 +16,7 @@ Description describe_nodes(const Snapshot& snapshot, const std::string& folder) 
                           node_log(folder, id)});
   }
   const std::string admin = loopback_address(ports.forwards() ? ports.admin : ports.admin_of(1));
-  const std::string registry = registry_urls(ports);
+  const std::string registry = registry_url(ports);
   return {
       {{"bootstrap_server", bootstrap_servers(ports)},
        {"admin", admin},
@@ -23,6 +24,7 @@ Description describe_nodes(const Snapshot& snapshot, const std::string& folder) 
                        ? Cell()
                        : Cell("http://" + admin + "/#token=" + http::form_encode(snapshot.console_token))},
        {"schema_registry_url", registry.empty() ? Cell() : Cell(registry)},
+       {"logins", has_logins(folder) ? Cell(logins_folder(folder)) : Cell()},
        {"folder", folder}},
       {std::move(nodes)}};
 }

@@ -20,16 +20,22 @@ std::unexpected<Error> file_error(const std::string& path, const std::error_code
   return fail(ErrorCode::kUnknownServerError, fmt::format("{}: {}", path, error.message()));
 }
 
-Status write_file(const std::string& path, const std::string& text) {
-  std::ofstream out(path, std::ios::trunc);
-  if (!(out << text).flush()) return errno_error(path);
-  return {};
-}
-
 Status remove_tree(const std::string& path) {
   std::error_code error;
   fs::remove_all(path, error);
   if (error) return file_error(path, error);
+  return {};
+}
+
+std::string configured_marker(const std::string& folder) {
+  return folder + "/configured";
+}
+
+}  // namespace
+
+Status write_file(const std::string& path, const std::string& text) {
+  std::ofstream out(path, std::ios::trunc);
+  if (!(out << text).flush()) return errno_error(path);
   return {};
 }
 
@@ -40,12 +46,6 @@ Status prepare_directory(const std::string& path, bool fresh) {
   if (error) return file_error(path, error);
   return {};
 }
-
-std::string configured_marker(const std::string& folder) {
-  return folder + "/configured";
-}
-
-}  // namespace
 
 Result<std::string> resolve_folder(const std::string& given) {
   std::string folder = given;

@@ -2,6 +2,8 @@
 //   playground.lock   marks the folder as a playground's; locked while one runs
 //   control.sock      see control.h
 //   configured        exists once the cluster's defaults are set
+//   faults            see fault_file.h
+//   logins/           see logins.h
 //   node-N/           server.properties, log, data/
 #pragma once
 #include <string>
@@ -26,6 +28,9 @@ Status prepare_nodes(const std::string& folder, const Ports& ports, const std::s
 std::string node_folder(const std::string& folder, int node);
 std::string node_log(const std::string& folder, int node);
 std::string last_line_of(const std::string& path);
+
+Status write_file(const std::string& path, const std::string& text);
+Status prepare_directory(const std::string& path, bool fresh);  // `fresh`: empties it
 
 bool is_configured(const std::string& folder);
 Status mark_configured(const std::string& folder);

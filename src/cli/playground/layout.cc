@@ -45,17 +45,18 @@ Status check_overrides(const std::vector<std::string>& overrides) {
   return {};
 }
 
+std::optional<std::string> overridden(const std::vector<std::string>& overrides, std::string_view key) {
+  std::optional<std::string> value;
+  for (const std::string_view text : overrides)
+    if (const size_t equals = text.find('='); config::trim(text.substr(0, equals)) == key)
+      value = config::trim(text.substr(equals + 1));
+  return value;
+}
+
 std::string console_token(const std::vector<std::string>& overrides, std::string token) {
-  bool enabled = true;
-  for (const std::string_view text : overrides) {
-    const size_t equals = text.find('=');
-    const std::string_view key = config::trim(text.substr(0, equals)),
-                           value = config::trim(text.substr(equals + 1));
-    if (key == "moldau.console.enable") enabled = equal_ignoring_case(value, "true");
-    if (key == "moldau.console.token") token = value;
-  }
-  if (!enabled) token.clear();
-  return token;
+  if (!equal_ignoring_case(overridden(overrides, "moldau.console.enable").value_or("true"), "true"))
+    return "";
+  return overridden(overrides, "moldau.console.token").value_or(std::move(token));
 }
 
 std::string loopback_address(int port) {
@@ -70,11 +71,9 @@ std::string bootstrap_servers(const Ports& ports) {
   return list;
 }
 
-std::string registry_urls(const Ports& ports) {
-  std::string list;
-  for (int node = 1; node <= ports.node_count() && ports.of(node).registry > 0; ++node)
-    list += (list.empty() ? "http://" : ",http://") + loopback_address(ports.of(node).registry);
-  return list;
+std::string registry_url(const Ports& ports) {
+  const int port = ports.registry > 0 ? ports.registry : ports.of(1).registry;
+  return port > 0 ? "http://" + loopback_address(port) : "";
 }
 
 std::string node_properties(const Ports& ports, int node) {

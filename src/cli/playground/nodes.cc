@@ -4,6 +4,7 @@
 
 #include <csignal>
 
+#include "cli/playground/fault_file.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
 #include "client/socket_wire.h"
@@ -32,7 +33,8 @@ Status Nodes::check_ports_are_free(int node) const {
 Status Nodes::start(int id) {
   TRY(check_ports_are_free(id));
   const std::string folder = node_folder(setup_.folder, id);
-  std::vector<std::string> arguments{setup_.program, "start", folder + "/server.properties"};
+  std::vector<std::string> arguments{setup_.program, "start", folder + "/server.properties", kFaultsOption,
+                                     setup_.folder};
   for (const std::string& setting : setup_.overrides) arguments.push_back("--override=" + setting);
   TRY(node(id).process.start(std::move(arguments), folder, node_log(setup_.folder, id)));
   node(id).state = NodeState::kStarting;

@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <csignal>
 
+#include "cli/playground/fault_file.h"
 #include "cli/playground/folder.h"
+#include "cli/playground/logins.h"
 #include "cli/playground/sockets.h"
 
 namespace moldau::cli::playground {
@@ -42,7 +44,11 @@ Status Supervisor::open() {
     TRY_ASSIGN(admin_, listen_on_loopback(setup_.ports.admin));
     for (int id = 1; id <= setup_.ports.node_count(); ++id) TRY(nodes_.check_ports_are_free(id));
   }
+  if (setup_.ports.registry > 0) {
+    TRY_ASSIGN(registry_, listen_on_loopback(setup_.ports.registry));
+  }
   TRY_ASSIGN(control_, listen_for_control(setup_.folder));
+  TRY(create_fault_file(setup_.folder));
   return prepare_nodes(setup_.folder, setup_.ports,
                        setup_.properties + "moldau.console.token=" + setup_.console_token + "\n",
                        setup_.fresh);
@@ -75,6 +81,9 @@ Status Supervisor::run_client(std::vector<std::string> arguments, int node) {
   const std::string log = setup_.folder + "/configure.log";
   arguments.insert(std::ranges::find(arguments, "--"),
                    {"--timeout=60", "--bootstrap-server=" + loopback_address(setup_.ports.broker_of(node))});
+  if (has_logins(setup_.folder))
+    arguments.insert(std::ranges::find(arguments, "--"),
+                     "--command-config=" + admin_login_file(setup_.folder));
   arguments.insert(arguments.begin(), setup_.program);
   ChildProcess command;
   TRY(command.start(std::move(arguments), setup_.folder, log));
@@ -124,7 +133,7 @@ void Supervisor::read_signals(const ChildProcess* command) {
 
 void Supervisor::turn(const ChildProcess* command) {
   std::vector<pollfd> interests;
-  for (const io::Descriptor* each : {&signals_, &control_, &bootstrap_, &admin_})
+  for (const io::Descriptor* each : {&signals_, &control_, &bootstrap_, &admin_, &registry_})
     interests.push_back({each->get(), POLLIN, 0});
   forwarder_.add_interests(interests);
   ::poll(interests.data(), interests.size(), count(NodeState::kStarting) > 0 ? kStartingPollMs : kIdlePollMs);
@@ -139,6 +148,8 @@ void Supervisor::turn(const ChildProcess* command) {
     if (const auto node = active ? active : nodes_.any_running())
       forward(std::move(client), setup_.ports.admin_of(*node));
   }
+  if (io::Descriptor client = accept_with_limit(registry_, kSocketLimit))
+    if (const auto node = nodes_.any_running()) forward(std::move(client), setup_.ports.of(*node).registry);
   forwarder_.transfer();
 }
 

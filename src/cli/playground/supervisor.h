@@ -46,7 +46,7 @@ class Supervisor {
 
   const Setup& setup_;
   const Events events_;
-  io::Descriptor lock_, signals_, control_, bootstrap_, admin_;
+  io::Descriptor lock_, signals_, control_, bootstrap_, admin_, registry_;
   Nodes nodes_;  // ends before the lock is released
   Forwarder forwarder_;
   Snapshot seen_;

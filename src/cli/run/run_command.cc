@@ -1,6 +1,7 @@
 #include "cli/run/run_command.h"
 
 #include <fcntl.h>
+#include <fmt/ranges.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
@@ -8,20 +9,18 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <ostream>
-#include <sstream>
 
 #include "base/escape.h"
-#include "cli/apply/spec_file.h"
-#include "cli/apply/spec_risks.h"
+#include "cli/apply/test_run_spec.h"
 #include "cli/command_line.h"
 #include "cli/playground/description.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
 #include "cli/playground/supervisor.h"
 #include "cli/run/settings.h"
+#include "cli/run/spec_preview.h"
 #include "cli/run/temporary_folder.h"
 
 namespace moldau::cli::test_run {
@@ -55,8 +54,9 @@ struct RunOptions {
   int port = 0;  // 0: the system chooses
   bool keep = false;
   bool schema_registry = false;
-  std::vector<std::string> topics, overrides, command;
-  std::string file;
+  bool logins = false;
+  bool has_nodes = false;  // --nodes is given
+  std::vector<std::string> topics, overrides, command, files;
 };
 
 void add_run_options(CLI::App& app, RunOptions& options) {
@@ -65,9 +65,14 @@ void add_run_options(CLI::App& app, RunOptions& options) {
                  "addresses as a line of JSON, and end with the parent process");
   app.add_option("--topic", options.topics, "a topic to create, as NAME or NAME:PARTITIONS; may be repeated")
       ->allow_extra_args(false);
-  app.add_option("--apply", options.file, "a file for `moldau apply`, with topics, configurations and more")
+  app.add_option("--apply", options.files,
+                 "a file or directory for `moldau apply`, with topics, users, ACLs and more; may be repeated")
       ->type_name("FILE")
-      ->check(CLI::ExistingFile.description(""));
+      ->allow_extra_args(false)
+      ->check(CLI::ExistingPath.description(""));
+  app.add_flag(
+      "--logins", options.logins,
+      "clients must log in, and ACLs apply; each user's client settings are in the folder MOLDAU_LOGINS");
   app.add_option("--nodes", options.nodes,
                  "the number of nodes, or 3 if the file of --apply needs them; `moldau playground kill 2` "
                  "and its like control them")
@@ -84,24 +89,10 @@ void add_run_options(CLI::App& app, RunOptions& options) {
   app.add_flag("--keep", options.keep, "keep the folder with the nodes' data and logs");
 }
 
-// `moldau apply` reports what is wrong with the file. A pipe is left to it, because it can be read only once.
-ClusterSpec preview_spec(const std::string& file) {
-  constexpr uintmax_t kMaxBytes = 64 << 20;
-  std::error_code failure;
-  if (!std::filesystem::is_regular_file(file, failure) ||
-      std::filesystem::file_size(file, failure) > kMaxBytes)
-    return {};
-  std::ostringstream bytes;
-  bytes << std::ifstream(file, std::ios::binary).rdbuf();
-  std::vector<Error> errors;
-  ClusterSpec spec = parse_spec(bytes.view(), errors);
-  return errors.empty() ? spec : ClusterSpec();
-}
-
 class TestRun {
  public:
-  TestRun(const RunOptions& options, std::ostream& out, std::function<void(const std::string&)> warn)
-      : options_(options), out_(out), warn_(std::move(warn)) {}
+  TestRun(RunOptions options, std::ostream& out, std::function<void(const std::string&)> warn)
+      : options_(std::move(options)), out_(out), warn_(std::move(warn)) {}
 
   Result<Ending> run() {
     TRY(prepare());
@@ -120,10 +111,10 @@ class TestRun {
     repeat_warnings_about_overrides();
     TRY(create_topics(supervisor));
     if (supervisor.stop_signal() != 0) return Ending{.signal = supervisor.stop_signal()};
-    if (!options_.file.empty()) {
+    if (!spec_.files.empty()) {
       TRY_ASSIGN(const Ending applied, apply_file(supervisor));
       if (applied.signal != 0) return applied;
-      if (applied.code != kDone) return fail(ErrorCode::kInvalidConfig, options_.file + " was not applied");
+      if (applied.code != kDone) return fail(ErrorCode::kInvalidConfig, files_text() + " was not applied");
     }
     if (!options_.command.empty()) return serve_command(supervisor);
     print(out_, Format::kJson, describe_nodes(supervisor.snapshot(), folder_.path()));
@@ -138,14 +129,50 @@ class TestRun {
     }
     TRY(playground::check_overrides(options_.overrides));
     TRY_ASSIGN(setup_.program, playground::path_of_this_program());
+    TRY(folder_.create(options_.keep));
+    TRY(playground::lock_folder(folder_.path()));  // marks it as a run's, while it is still empty
+    setup_.folder = folder_.path();
+    setup_.overrides = options_.overrides;
+    TRY_ASSIGN(spec_, preview_spec(options_.files, folder_.path()));
+    follow_spec();
     if (options_.port + options_.nodes - 1 > kMaxPort)
       return invalid_request("--port " + std::to_string(options_.port) +
                              ": leaves no port for the last node");
-    TRY(folder_.create(options_.keep));
-    setup_.folder = folder_.path();
-    setup_.overrides = options_.overrides;
     setup_.properties = test_properties(options_.nodes);
-    return reserve_ports();
+    if (spec_.has_tiered_topics) setup_.properties += playground::kTieringProperties;
+    TRY(reserve_ports());
+    return prepare_access();
+  }
+
+  std::string files_text() const { return fmt::format("{}", fmt::join(options_.files, " with ")); }
+
+  void follow_spec() {
+    options_.schema_registry |= spec_.has_schemas;
+    // The application may read the same variable.
+    for (const std::string& name : spec_.password_variables)
+      if (const char* value = std::getenv(name.c_str()); !value || *value == 0)
+        ::setenv(name.c_str(), io::PosixRandom().uuid().text().c_str(), 1);
+    if (spec_.brokers <= options_.nodes || options_.nodes == playground::kNodeCount) return;
+    if (!options_.has_nodes) options_.nodes = playground::kNodeCount;
+    warn_(files_text() + " needs more than one broker" +
+          (options_.has_nodes ? "; use --nodes 3" : ", so three nodes start"));
+  }
+
+  // Without logins, every client is a super user.
+  Status prepare_access() {
+    const bool has_own_authorizer =
+        playground::overridden(options_.overrides, "authorizer.class.name").has_value();
+    if (!options_.logins && (!spec_.has_acls || has_own_authorizer)) return {};
+    std::ranges::move(
+        authorizer_settings(playground::overridden(options_.overrides, "super.users").value_or("")),
+        std::back_inserter(setup_.overrides));
+    if (!options_.logins) {
+      warn_("the ACLs are stored, but apply to nobody. Add --logins to enforce them");
+      return {};
+    }
+    const playground::Login admin{playground::kRunAdmin, io::PosixRandom().uuid().text(), "PLAIN"};
+    setup_.properties += login_properties(admin);
+    return playground::write_login(folder_.path(), bootstrap_servers(setup_.ports), admin);
   }
 
   // The brokers' ports come first, so that the system does not choose one that --port names.
@@ -160,6 +187,9 @@ class TestRun {
       TRY_ASSIGN(node.admin, reserve(0));
       if (!options_.schema_registry) continue;
       TRY_ASSIGN(node.registry, reserve(0));
+    }
+    if (options_.schema_registry && options_.nodes > 1) {
+      TRY_ASSIGN(setup_.ports.registry, reserve(0));
     }
     return {};
   }
@@ -205,12 +235,17 @@ class TestRun {
   // Unlike the other clients, this one has the caller's directory and variables, and prints its errors.
   Result<Ending> apply_file(Supervisor& supervisor) const {
     playground::ChildProcess command;
-    TRY(command.start({setup_.program, "apply", "--timeout=60",
-                       "--bootstrap-server=" + bootstrap_servers(setup_.ports), "--", options_.file},
-                      [] {
-                        const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
-                        return nowhere >= 0 && ::dup2(nowhere, STDOUT_FILENO) >= 0;
-                      }));
+    std::vector<std::string> arguments{
+        setup_.program, "apply",        "--timeout=60",
+        kTestRunOption, folder_.path(), "--bootstrap-server=" + bootstrap_servers(setup_.ports)};
+    if (options_.logins)
+      arguments.push_back("--command-config=" + playground::admin_login_file(folder_.path()));
+    arguments.emplace_back("--");
+    arguments.insert(arguments.end(), spec_.files.begin(), spec_.files.end());
+    TRY(command.start(std::move(arguments), [] {
+      const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+      return nowhere >= 0 && ::dup2(nowhere, STDOUT_FILENO) >= 0;
+    }));
     return await_end(supervisor, command);
   }
 
@@ -220,7 +255,10 @@ class TestRun {
       folder_.release();  // it may leave daemons behind, as build tools do
       return ::unsetenv("MOLDAU_CONTEXT") == 0 &&
              (!options_.schema_registry ||
-              ::setenv("SCHEMA_REGISTRY_URL", registry_urls(setup_.ports).c_str(), 1) == 0) &&
+              ::setenv("SCHEMA_REGISTRY_URL", registry_url(setup_.ports).c_str(), 1) == 0) &&
+             (options_.logins ? ::setenv(playground::kLoginsVariable,
+                                         playground::logins_folder(folder_.path()).c_str(), 1)
+                              : ::unsetenv(playground::kLoginsVariable)) == 0 &&
              ::setenv("KAFKA_BOOTSTRAP_SERVERS", bootstrap_servers(setup_.ports).c_str(), 1) == 0 &&
              ::setenv(playground::kRunFolderVariable, folder_.path().c_str(), 1) == 0;
     }));
@@ -237,7 +275,8 @@ class TestRun {
     return WIFEXITED(status) ? Ending{.code = WEXITSTATUS(status)} : Ending{.signal = WTERMSIG(status)};
   }
 
-  const RunOptions& options_;
+  RunOptions options_;
+  SpecPreview spec_;
   std::ostream& out_;
   const std::function<void(const std::string&)> warn_;
   const int parent_ = ::getppid();
@@ -263,15 +302,7 @@ int run_command(std::span<const std::string> args, std::ostream& out, std::ostre
     return kWrongUse;
   }
   if (dashes != args.end()) options.command.assign(dashes + 1, args.end());
-  const ClusterSpec spec = preview_spec(options.file);
-  if (!spec.schemas.empty()) options.schema_registry = true;
-  if (const int64_t needed = brokers_needed(spec);
-      needed > options.nodes && needed <= playground::kNodeCount) {
-    const bool is_given = app.count("--nodes") > 0;
-    if (!is_given) options.nodes = playground::kNodeCount;
-    warn(options.file + " needs more than one broker" +
-         (is_given ? "; use --nodes 3" : ", so three nodes start"));
-  }
+  options.has_nodes = app.count("--nodes") > 0;
   const Result<Ending> ending = TestRun(options, out, warn).run();
   if (ending) return ending->signal == 0 ? ending->code : end_by_signal(ending->signal);
   warn(ending.error().message);

@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "cli/init/cluster_layout.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::cli::test_run {
@@ -38,6 +39,27 @@ std::string test_properties(int nodes) {
         "group.{0}.assignment.interval.ms=0\n",
         kind);
   return text;
+}
+
+std::string login_properties(const playground::Login& admin) {
+  std::string entry = jaas_login(admin.mechanism, admin.user, admin.password);
+  entry.insert(entry.size() - 1, fmt::format(R"( user_{}="{}")", admin.user, admin.password));
+  return fmt::format(
+      "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n"
+      "inter.broker.listener.name=PLAINTEXT\n"
+      "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512\n"
+      "sasl.mechanism.inter.broker.protocol=PLAIN\n"
+      "listener.name.plaintext.plain.sasl.jaas.config={0}\n"
+      "listener.name.plaintext.scram-sha-256.sasl.jaas.config={1}\n"
+      "listener.name.plaintext.scram-sha-512.sasl.jaas.config={1}\n",
+      entry, "org.apache.kafka.common.security.scram.ScramLoginModule required;");
+}
+
+std::vector<std::string> authorizer_settings(std::string_view super_users) {
+  // The controllers' listener has no login.
+  return {"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+          fmt::format("super.users=User:ANONYMOUS;User:{}{}{}", playground::kRunAdmin,
+                      super_users.empty() ? "" : ";", super_users)};
 }
 
 }  // namespace moldau::cli::test_run

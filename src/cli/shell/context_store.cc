@@ -10,6 +10,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "cli/playground/folder.h"
+#include "cli/playground/logins.h"
 #include "client/endpoints.h"
 #include "io/posix/descriptor.h"
 #include "io/posix/posix_file_system.h"
@@ -87,9 +89,11 @@ std::string context_from_environment() {
 Result<std::optional<Context>> select_context(const std::string& name) {
   std::string selected = name.empty() ? context_from_environment() : name;
   // Under `moldau run`. The current context may be a real cluster.
-  if (const char* servers = std::getenv("KAFKA_BOOTSTRAP_SERVERS");
-      servers && (selected.empty() || selected == kNoContext) && std::getenv("MOLDAU_RUN_DIR"))
-    return std::optional(Context{.bootstrap_servers = servers});
+  const char *servers = std::getenv("KAFKA_BOOTSTRAP_SERVERS"),
+             *run = std::getenv(playground::kRunFolderVariable);
+  if (servers && run && (selected.empty() || selected == kNoContext))
+    return std::optional(
+        Context{.bootstrap_servers = servers, .command_config = playground::admin_login_file(run)});
   if (selected == kNoContext) return std::optional<Context>();
   TRY_ASSIGN(const ContextFile file, load_contexts());
   if (selected.empty()) selected = file.current();

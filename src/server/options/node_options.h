@@ -11,6 +11,10 @@
 #include "metadata/defaults.h"
 #include "server/options/listener.h"
 
+namespace moldau::ports {
+struct FaultTable;
+}
+
 namespace moldau::server {
 
 // An HTTP port of ours, for metrics and health: host:port, or none.
@@ -46,6 +50,8 @@ struct NodeOptions {
   size_t descriptor_limit = 0;            // of the process, likewise; 0: none
   bool in_container = false;              // likewise
   std::string console_token;              // likewise; empty: no request has it
+  ports::FaultTable* faults =
+      nullptr;  // likewise; null unless it is a node of `moldau run` or the playground
   // The arguments that give `moldau storage` this configuration, for commands in error messages.
   std::string config_arguments;
 

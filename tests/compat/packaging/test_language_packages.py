@@ -44,10 +44,9 @@ def call(url, body=None):
 
 @pytest.mark.moldau_schema_registry
 def test_schema_registry(moldau_broker, moldau_cluster):
-    for cluster, nodes in ((moldau_broker, 1), (moldau_cluster, 3)):
-        urls = cluster.schema_registry_url.split(",")
-        number = call(f"{urls[0]}/subjects/orders-value/versions", {"schema": '"string"'})["id"]
-        assert [call(f"{url}/schemas/ids/{number}")["schema"] for url in urls] == ['"string"'] * nodes
+    for url in moldau_broker.schema_registry_url, moldau_cluster.schema_registry_url:
+        number = call(f"{url}/subjects/orders-value/versions", {"schema": '"string"'})["id"]
+        assert call(f"{url}/schemas/ids/{number}")["schema"] == '"string"'
 """
 MORE_NODE = """
 import assert from "node:assert";
@@ -58,14 +57,22 @@ await assert.rejects(start({ config: { "num.partitions": "many" } }), /num.parti
 const cluster = await start({ nodes: 3 });
 assert.equal(cluster.brokers.length, 3);
 assert.strictEqual(cluster.schemaRegistryUrl, null);
+const [once, always] = [await cluster.dropResponse("Produce", { clientId: "c" }), await cluster.delay("Fetch", 5, { count: Infinity })];
+await once.clear();
+assert.deepEqual([await once.fired(), await always.fired()], [0, 0]);
+await assert.rejects(cluster.fail("Produce", "NO_SUCH"), /no error of Kafka/);
+await assert.rejects(cluster.expireMember("g", { memberId: "m" }), /group g/);
+assert.throws(() => cluster.login("shop"), /no logins/);
 await cluster.kill(2);
 await assert.rejects(cluster.pause(2), /not running/);
 await cluster.close();
 assert(!existsSync(cluster.folder));
 
-writeFileSync("cluster.yaml", "topics: {orders: {}}");
+writeFileSync("cluster.yaml", "{topics: {orders: {}}, users: {a/b: {}}}");
 process.env.TMPDIR = process.cwd();
-const kept = await start({ apply: "cluster.yaml", port: PORT, keep: true });
+const kept = await start({ apply: "cluster.yaml", port: PORT, keep: true, logins: true });
+assert.equal(kept.login("a/b").sasl.mechanism, "scram-sha-512");
+assert.equal(await kept.moveLeader("orders", { to: 1 }), 1);
 assert.equal(kept.bootstrapServers, "127.0.0.1:PORT");
 await kept.close();
 assert(existsSync(`${kept.folder}/node-1/data/orders-0`));
@@ -89,7 +96,8 @@ def link_program(module):
 
 def assert_pytest_passes(folder, python, *options):
     (folder / "test_orders.py").write_text(manual.example("python") + MORE_PYTHON.replace("PORT", str(free_port())))
-    assert "4 passed" in run([python, "-m", "pytest", "--strict-markers", *options, "test_orders.py"], cwd=folder, check=True).stdout
+    (folder / "cluster.yaml").write_text(manual.example("yaml"))
+    assert "6 passed" in run([python, "-m", "pytest", "--strict-markers", *options, "test_orders.py"], cwd=folder, check=True).stdout
 
 
 def test_python_module(tmp_path):
@@ -151,7 +159,8 @@ def test_package_wheel_runs_pytest_without_a_compiler(machine):
     shutil.copy(package("*.whl"), machine.path("/opt"))
     machine.run("sh", "-c", "python3 -m venv env && env/bin/pip install --no-index /opt/*.whl")
     machine.write("/tmp/test_orders.py", manual.example("python"))
-    assert "1 passed" in machine.run("env/bin/moldau", "run", "--", "env/bin/pytest", "test_orders.py").stdout
+    machine.write("/tmp/cluster.yaml", manual.example("yaml"))
+    assert "3 passed" in machine.run("env/bin/moldau", "run", "--", "env/bin/pytest", "test_orders.py").stdout
     assert machine.run("env/bin/moldau", "--no-such-option", check=False).returncode == 2, "the parser throws, so this needs the unwinder"
 
 
@@ -159,7 +168,7 @@ def test_package_wheel_runs_pytest_without_a_compiler(machine):
 def test_package_npm_runs_a_test_without_a_compiler(machine):
     run(["npm", "install", "--prefix", machine.path("/tmp"), "--no-audit", "--no-fund", package("*.tgz"), "kafkajs@2.2.4"], within=600, check=True)
     machine.write("/tmp/orders.test.mjs", manual.example("js"))
-    assert "# pass 1" in machine.run("node_modules/.bin/moldau", "run", "--", "node", "--test").stdout
+    assert "# pass 2" in machine.run("node_modules/.bin/moldau", "run", "--", "node", "--test").stdout
 
 
 @pytest.mark.full

@@ -112,10 +112,11 @@ def test_apply_declares_schemas_and_changes_nothing_if_one_does_not_fit(context)
     assert "orders" not in command(context, broker, "topic list")
 
 
-def test_run_serves_it_on_every_node(context):
+def test_run_serves_it_at_one_url_while_any_node_is_down(context):
     write(context, {"cluster.yaml": "schemas: {orders-value: {file: order.avsc}}", "order.avsc": record("Order")})
-    script = ('for url in $(echo "$SCHEMA_REGISTRY_URL" | tr , " "); do curl -s "$url/subjects"; done; '
+    script = ('curl -s "$SCHEMA_REGISTRY_URL/subjects"; if moldau playground start 3 >/dev/null 2>&1; then '
+              'moldau playground stop 1 >/dev/null; curl -sf --retry 30 --retry-delay 1 "$SCHEMA_REGISTRY_URL/subjects"; fi; '
               "MOLDAU_CONTEXT=none moldau topic list && moldau playground status")
-    for options, expected in ((["--schema-registry"], "[]"), (["--nodes", "3", "--apply", "cluster.yaml"], '["orders-value"]' * 3)):
+    for options, expected in ((["--schema-registry"], "[]"), (["--nodes", "3", "--apply", "cluster.yaml"], '["orders-value"]' * 2)):
         done = run([MOLDAU, "run", *options, "--", "sh", "-c", script], cwd=context.folder, env=manual.environment(), check=True)
         assert done.stdout.startswith(expected) and "http://127.0.0.1" in done.stdout.split("schema registry url")[1], done
