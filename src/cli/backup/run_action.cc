@@ -80,11 +80,12 @@ class BackupRunner {
 
   Status run() {
     TRY(serve_metrics());
-    // A missing permission should show before this process takes the place of a running one.
-    backup::Point unused;
-    TRY(settings_.add_to(unused));
-    TRY(check_choice());
-    TRY(backup_.begin(options_.topics.include == TopicChoice().include, options_.once));
+    TRY(session_.cluster.learn_brokers());  // a wrong address or login ends the command
+    for (Status begun; !(begun = begin());) {
+      if (options_.once || is_stopped_() || !is_of_absent_broker(begun.error())) return begun;
+      note(begun);
+      pause_until(now() + std::min(kRound, interval_));
+    }
     publish();
     const Status ended = options_.once ? run_once() : run_until_stopped();
     if (!is_stopped_()) return ended;
@@ -96,6 +97,26 @@ class BackupRunner {
   static constexpr Duration kRound = std::chrono::seconds(5);
 
   Instant now() const { return session_.cluster.wire().now(); }
+
+  void pause_until(Instant end) {
+    while (now() < end && !is_stopped_())
+      session_.cluster.wire().pause(std::min<Duration>(end - now(), std::chrono::milliseconds(200)));
+  }
+
+  // The store's errors have the last two codes. At the start, they mean that its file is wrong.
+  static bool is_of_absent_broker(const Error& error) {
+    using enum ErrorCode;
+    return error.code == kBrokerNotAvailable ||
+           (is_retriable(error.code) && error.code != kKafkaStorageError && error.code != kCorruptMessage);
+  }
+
+  Status begin() {
+    // A missing permission should show before this process takes the place of a running one.
+    backup::Point unused;
+    TRY(settings_.add_to(unused));
+    TRY(check_choice());
+    return backup_.begin(options_.topics.include == TopicChoice().include, options_.once);
+  }
 
   // A backup that keeps running may wait for a topic.
   Status check_choice() {
@@ -133,8 +154,7 @@ class BackupRunner {
       if (!done && backup::Backup::is_final(done.error())) return done;
       const Instant next = done ? std::min(due, began + kRound) : now() + std::min(kRound, interval_);
       note(done ? prune(std::max(next, now() + std::chrono::seconds(1))) : done);
-      while (now() < next && !is_stopped_())
-        session_.cluster.wire().pause(std::min<Duration>(next - now(), std::chrono::milliseconds(200)));
+      pause_until(next);
     }
     return {};
   }

@@ -65,6 +65,9 @@ Status list_backup(const BackupView& view) {
                      {"oldest", time_text(view.points.front().time_ms)},
                      {"newest", time_text(view.points.back().time_ms)}},
                     {std::move(table)}});
+  if (entries.size() < view.points.size())
+    view.warn(fmt::format("only the newest {} of {} points are listed; --last lists more", entries.size(),
+                          view.points.size()));
   return listed;
 }
 

@@ -3,6 +3,7 @@ import json
 import os
 import re
 import time
+import types
 import urllib.request
 
 import pytest
@@ -158,6 +159,20 @@ def test_a_backup_continues_after_a_kill_at_each_write(context):
     assert call > 5 and store.view("verify").returncode == 0
     store.call(source, "restore", "--topic orders --as copy")
     assert receive(source, "copy") == receive(source, "orders")
+
+
+def test_a_backup_outlasts_a_broker_that_fails_while_it_starts(context):
+    store = Store(context)
+    nodes = Process([MOLDAU, "run", "--topic", "t"], context.folder / "run.log")
+    nodes.wait_for_line("\n", 120)
+    addresses = json.loads(nodes.output())
+    run([MOLDAU, "playground", "drop-response", "DescribeAcls", "--always", "--dir", addresses["folder"]], check=True)
+    backup = store.start(types.SimpleNamespace(bootstrap=addresses["bootstrap_server"]), "--interval", "0.1", "--timeout", "1")
+    backup.wait_for_line("trying again", 60)
+    run([MOLDAU, "playground", "clear-faults", "--dir", addresses["folder"]], check=True)
+    wait_for_points(backup, 2)
+    assert (backup.terminate()[0], nodes.terminate()[0]) == (0, 0)
+    assert "only the newest 1 " in store.view("list", "--last", "1").stderr
 
 
 def test_a_later_writer_takes_over_and_keep_removes_what_no_point_needs(context):
