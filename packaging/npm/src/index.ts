@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 export const program: string = join(__dirname, "bin", "moldau");
 
 export interface Options {
+  /** The default is 1, unless the file of `apply` needs more. */
   nodes?: 1 | 3;
   /** Names, and their numbers of partitions. */
   topics?: Record<string, number>;
@@ -96,6 +97,14 @@ function explained(error: NodeJS.ErrnoException): Error {
 
 type Value = string | number | boolean;
 
+/** JavaScript has no compiler to find a misspelt option, and a test would pass without it. */
+function checkKeys(options: unknown, known: string[]): void {
+  const list = known.join(", ");
+  if (typeof options !== "object" || options === null) throw new TypeError(`give an object with some of: ${list}`);
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}; the options are: ${list}`);
+}
+
 /** Runs an action of `moldau playground`. Each option's name loses its capitals, as in --client-id. */
 async function playground<Row>(
   folder: string,
@@ -107,10 +116,14 @@ async function playground<Row>(
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}=${String(value)}`);
   const line = ["playground", action, `--dir=${folder}`, "--format=json", ...given, "--", ...words.map(String)];
-  return JSON.parse((await promisify(execFile)(program, line)).stdout) as [Row, ...Row[]];
+  const { stdout } = await promisify(execFile)(program, line).catch((error: Error & { stderr?: string }) => {
+    throw new Error(error.stderr?.trim() || error.message, { cause: error });
+  });
+  return JSON.parse(stdout) as [Row, ...Row[]];
 }
 
 async function addRule(folder: string, action: string, words: Value[], match: Match = {}): Promise<Rule> {
+  checkKeys(match, ["count", "topic", "group", "clientId"]);
   const always = match.count === Infinity ? { count: undefined, always: true } : {};
   const [{ id }] = await playground<{ id: number }>(folder, action, words, { ...match, ...always });
   return {
@@ -138,19 +151,12 @@ function readLogin(folder: string | null, user: string): Login {
 }
 
 /** Starts a temporary broker or cluster. It ends with this process at the latest, and does not keep it alive. */
-export async function start({
-  nodes = 1,
-  topics = {},
-  config = {},
-  apply,
-  port,
-  keep,
-  schemaRegistry,
-  logins,
-}: Options = {}): Promise<Cluster> {
+export async function start(given: Options = {}): Promise<Cluster> {
   checkMachine();
+  checkKeys(given, ["nodes", "topics", "config", "apply", "port", "keep", "schemaRegistry", "logins"]);
+  const { nodes, topics = {}, config = {}, apply, port, keep, schemaRegistry, logins } = given;
   const options = [
-    `--nodes=${nodes}`,
+    ...(nodes === undefined ? [] : [`--nodes=${nodes}`]),
     ...Object.entries(topics).map(([name, partitions]) => `--topic=${name}:${partitions}`),
     ...Object.entries(config).map(([key, value]) => `--override=${key}=${String(value)}`),
     ...(apply === undefined ? [] : ["--apply", apply]),

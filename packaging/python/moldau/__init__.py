@@ -140,16 +140,19 @@ class Cluster:
         return "".join(errors)
 
 
-def start(*, nodes: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
+def start(*, nodes: int | None = None, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
           apply: str | os.PathLike[str] | None = None, port: int | None = None, keep: bool = False, schema_registry: bool = False,
           logins: bool = False) -> Cluster:
     """`topics` maps names to numbers of partitions. `config` has keys of server.properties. `apply` names a file for `moldau apply`.
 
+    `nodes` is 1 or 3; by default 1, unless that file needs more.
     `port` is that of node 1, and further nodes take the next ones. `keep` keeps the folder with the nodes' data and logs.
     `schema_registry` turns on the built-in registry, whose address is then the cluster's `schema_registry_url`.
     With `logins`, clients must log in and the ACLs of `apply` are enforced; the cluster's `login` gives each user's settings.
     """
-    arguments = [f"--nodes={nodes}", *(f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items())]
+    arguments = [f"--topic={name}:{partitions}" for name, partitions in (topics or {}).items()]
+    if nodes is not None:
+        arguments.append(f"--nodes={nodes}")
     if apply is not None:
         arguments += ["--apply", os.fspath(apply)]
     if port is not None:

@@ -42,6 +42,8 @@ Result<const protocol::ApiInfo*> find_client_api(const std::string& name) {
 }
 
 Result<ErrorCode> find_error(const std::string& text) {
+  if (equal_ignoring_case(text, "NOT_LEADER_FOR_PARTITION"))
+    return ErrorCode::kNotLeaderOrFollower;  // as librdkafka names it
   constexpr int16_t kAboveAllCodes = 1000;
   for (int16_t number = -1; number < kAboveAllCodes; ++number) {
     const ErrorCode code{number};

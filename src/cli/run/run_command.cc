@@ -19,6 +19,7 @@
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
 #include "cli/playground/supervisor.h"
+#include "cli/run/denials.h"
 #include "cli/run/settings.h"
 #include "cli/run/spec_preview.h"
 #include "cli/run/temporary_folder.h"
@@ -119,7 +120,7 @@ class TestRun {
     if (!options_.command.empty()) return serve_command(supervisor);
     print(out_, Format::kJson, describe_nodes(supervisor.snapshot(), folder_.path()));
     // Not PR_SET_PDEATHSIG: it comes when the parent's thread ends.
-    if (out_.flush()) supervisor.serve([this] { return ::getppid() != parent_; });
+    if (out_.flush()) serve_until(supervisor, [this] { return ::getppid() != parent_; });
     return Ending();
   }
 
@@ -233,7 +234,7 @@ class TestRun {
   }
 
   // Unlike the other clients, this one has the caller's directory and variables, and prints its errors.
-  Result<Ending> apply_file(Supervisor& supervisor) const {
+  Result<Ending> apply_file(Supervisor& supervisor) {
     playground::ChildProcess command;
     std::vector<std::string> arguments{
         setup_.program, "apply",        "--timeout=60",
@@ -265,18 +266,28 @@ class TestRun {
     return await_end(supervisor, command);
   }
 
-  static Ending await_end(Supervisor& supervisor, playground::ChildProcess& command) {
+  void serve_until(Supervisor& supervisor, const std::function<bool()>& is_done,
+                   const playground::ChildProcess* command = nullptr) {
+    const auto report_denials = [this] {
+      if (options_.logins) denials_.read(folder_.path(), warn_);
+    };
+    supervisor.serve([&] { return report_denials(), is_done(); }, command);
+    report_denials();
+  }
+
+  Ending await_end(Supervisor& supervisor, playground::ChildProcess& command) {
     int status = 0;
     const auto has_ended = [&] {
       status = command.update().value_or(0);
       return command.pid() == 0;
     };
-    supervisor.serve(has_ended, &command);
+    serve_until(supervisor, has_ended, &command);
     return WIFEXITED(status) ? Ending{.code = WEXITSTATUS(status)} : Ending{.signal = WTERMSIG(status)};
   }
 
   RunOptions options_;
   SpecPreview spec_;
+  Denials denials_;
   std::ostream& out_;
   const std::function<void(const std::string&)> warn_;
   const int parent_ = ::getppid();

@@ -42,17 +42,42 @@ void intercept(api::Request request, api::Call call, api::RequestHandler& next, 
               api::Responder(std::make_shared<Interceptor>(std::move(call), std::move(react)), 0, lane));
 }
 
+// Without its length. It reads the files on the lane, which only a test can afford.
+io::IoResult<std::string> whole_bytes(const api::Response& response) {
+  const std::string_view own = as_text(Bytes(response.bytes));
+  std::string bytes;
+  size_t from = kFrameLengthBytes;
+  for (const auto& [at, range] : response.splices) {
+    bytes += own.substr(from, at - from);
+    from = at;
+    std::vector<uint8_t> records(static_cast<size_t>(range.length));
+    TRY_ASSIGN(const size_t count, range.file->read_at(range.position, records));
+    bytes += as_text(Bytes(records).first(count));
+  }
+  return bytes += own.substr(from);
+}
+
 template <class Response>
 Interceptor::Reaction edit_response(auto edit) {
   return [edit = std::move(edit)](api::Call& call, const api::Response& encoded) {
-    protocol::Decoder in(Bytes(encoded.bytes).subspan(kFrameLengthBytes));
+    const std::string bytes = whole_bytes(encoded).value_or("");
+    protocol::Decoder in(as_bytes(bytes));
     Response response;
-    ASSERT(protocol::decode_response_header(in, call.api(), call.version()) &&
-               protocol::decode(in, call.version(), response),
-           "a node can read its own response");
+    if (!protocol::decode_response_header(in, call.api(), call.version()) ||
+        !protocol::decode(in, call.version(), response))
+      return call.close("the records of a response cannot be read");
     edit(response);
     call.reply(response);
   };
+}
+
+// The request with another body. It is no longer than the one that was decoded, so it has an encoding.
+api::Request with_body(const DecodedRequest& decoded, const auto& body) {
+  const auto frame =
+      protocol::encode_request(body, decoded.version, decoded.correlation_id, decoded.client_id);
+  api::Request request = decoded.request;
+  request.frame = Buffer::copy_of(Bytes(frame.value().bytes).subspan(kFrameLengthBytes));
+  return request;
 }
 
 void fail_produce(const DecodedRequest& decoded, api::Call call, ErrorCode code, const FaultTopic& topic,
@@ -61,13 +86,9 @@ void fail_produce(const DecodedRequest& decoded, api::Call call, ErrorCode code,
   const auto is_hit = [&](const auto& data) { return topic.is(data.name, data.topic_id); };
   std::erase_if(rest.topic_data, is_hit);
   std::erase_if(failed.topic_data, std::not_fn(is_hit));
-  const auto frame =
-      protocol::encode_request(rest, decoded.version, decoded.correlation_id, decoded.client_id);
-  if (rest.topic_data.empty() || rest.acks == 0 || !frame) return call.refuse(requested_error(code));
-  api::Request request = decoded.request;
-  request.frame = Buffer::copy_of(Bytes(frame->bytes).subspan(kFrameLengthBytes));
+  if (rest.topic_data.empty() || rest.acks == 0) return call.refuse(requested_error(code));
   // `failed` points into the frame that the call keeps.
-  intercept(std::move(request), std::move(call), next,
+  intercept(with_body(decoded, rest), std::move(call), next,
             edit_response<protocol::ProduceResponse>(
                 [failed, version = decoded.version, error = requested_error(code)](auto& response) {
                   std::ranges::move(protocol::error_response(failed, version, error).responses,
@@ -75,22 +96,27 @@ void fail_produce(const DecodedRequest& decoded, api::Call call, ErrorCode code,
                 }));
 }
 
-// Clients hide an error at the top level from their application. The other topics get no records this time.
-void fail_fetch(const protocol::FetchRequest& request, api::Call call, ErrorCode code,
-                const FaultTopic& topic) {
-  protocol::FetchResponse response;
-  for (const auto& wanted : request.topics) {
-    auto& answered = response.responses.emplace_back();
-    answered.topic = wanted.topic;
-    answered.topic_id = wanted.topic_id;
+// Clients hide an error at the top level from their application.
+void fail_fetch(const DecodedRequest& decoded, api::Call call, ErrorCode code, const FaultTopic& topic,
+                api::RequestHandler& next) {
+  protocol::FetchRequest rest = decoded.body->as<protocol::FetchRequest>();
+  protocol::FetchResponse failed;
+  std::erase_if(rest.topics, [&](const auto& wanted) {
+    if (!topic.is(wanted.topic, wanted.topic_id)) return false;
+    failed.responses.push_back({.topic = wanted.topic, .topic_id = wanted.topic_id});
     for (const auto& partition : wanted.partitions)
-      answered.partitions.push_back({.partition_index = partition.partition,
-                                     .error_code = std::to_underlying(
-                                         topic.is(wanted.topic, wanted.topic_id) ? code : ErrorCode::kNone),
-                                     .high_watermark = -1,
-                                     .records = protocol::Records()});
-  }
-  call.reply(response);
+      failed.responses.back().partitions.push_back({.partition_index = partition.partition,
+                                                    .error_code = std::to_underlying(code),
+                                                    .high_watermark = -1,
+                                                    .records = protocol::Records()});
+    return true;
+  });
+  if (rest.topics.empty()) return call.reply(failed);
+  rest.session_epoch = -1;  // a session would lack the failed topic
+  intercept(with_body(decoded, rest), std::move(call), next,
+            edit_response<protocol::FetchResponse>([failed](auto& response) {
+              std::ranges::copy(failed.responses, std::back_inserter(response.responses));
+            }));
 }
 
 // Clients ignore a response without brokers.
@@ -149,7 +175,7 @@ void fail_request(const DecodedRequest& request, api::Responder responder, Error
   if (request.api->key == protocol::ProduceRequest::kApiKey)
     return fail_produce(request, std::move(call), error, topic, next);
   if (is_of_fetched_partitions(request, error))
-    return fail_fetch(request.body->as<protocol::FetchRequest>(), std::move(call), error, topic);
+    return fail_fetch(request, std::move(call), error, topic, next);
   if (is_of_metadata_topics(request, error))
     return fail_metadata(request.request, std::move(call), error, topic, next);
   call.refuse(requested_error(error));

@@ -19,7 +19,7 @@ moldau.PROGRAM = str(MOLDAU)
 
 PRODUCTION = """
 topics:
-  orders: {partitions: 1, replication-factor: 3}
+  orders: {partitions: 1, replication-factor: 3, config: {min.insync.replicas: 2}}
   archive: {config: {remote.storage.enable: true}}
 brokers:
   101: {config: {log.cleaner.threads: 2}}
@@ -82,7 +82,8 @@ def test_only_the_rules_topic_fails_in_a_request_for_two(broker):
     assert {topic["name"]: topic["partition_responses"][0]["error_code"] for topic in produced["responses"]} == {"a": 29, "b": 0}
     fetched = call(port, "Fetch", 12, {"replica_id": -1, "max_bytes": 1000, "topics": [
         {"topic": name, "partitions": [{"partition": 0, "fetch_offset": 0, "partition_max_bytes": 1000}]} for name in "ab"]})
-    assert [topic["partitions"][0]["error_code"] for topic in fetched["responses"]] == [29, 0]
+    assert {topic["topic"]: (topic["partitions"][0]["error_code"], bool(topic["partitions"][0]["records"]))
+            for topic in fetched["responses"]} == {"a": (29, False), "b": (0, True)}
     described = call(port, "Metadata", 9, {"topics": [{"name": name} for name in "ab"]})
     assert described["brokers"] and [topic["error_code"] for topic in described["topics"]] == [29, 0]
     assert ([rule.fired for rule in rules], stored(broker, "a"), stored(broker, "b")) == ([1, 1, 1], ["x"], ["x"])
@@ -187,9 +188,9 @@ def test_productions_file_works_without_logins(tmp_path):
     assert "User:billing" in done.stdout and "Add --logins" in done.stderr and "no broker 101" in done.stderr
 
 
-def test_logins_enforce_the_acls_of_productions_file(tmp_path):
+def test_logins_enforce_the_acls_of_productions_file(tmp_path, capsys):
     (tmp_path / "cluster.yaml").write_text(PRODUCTION)
-    with moldau.start(nodes=3, apply=tmp_path, logins=True, schema_registry=True) as cluster:
+    with moldau.start(apply=tmp_path, logins=True, schema_registry=True) as cluster:
         assert send(cluster.login("shop"), "book", topic="orders") == [0]
         assert send(cluster.login("billing"), "bill", topic="orders") == ["TOPIC_AUTHORIZATION_FAILED"]
         consumer = rdkafka.library().Consumer(cluster.login("CN=a/b") | {"group.id": "billing", "auto.offset.reset": "earliest"})
@@ -204,6 +205,7 @@ def test_logins_enforce_the_acls_of_productions_file(tmp_path):
                 for login in ([], ["-u", f"shop:{shop['sasl.password']}"])] == ["401", "200"]
         with pytest.raises(moldau.Error, match="neither a user nobody"):
             cluster.login("nobody")
+    assert 'denied Write on Topic "orders" to "User:billing"' in capsys.readouterr().err
 
 
 def test_a_command_gets_each_users_settings_and_its_own_password(tmp_path):

@@ -54,7 +54,9 @@ import { existsSync, writeFileSync } from "node:fs";
 import { start } from "./index.js";
 
 await assert.rejects(start({ config: { "num.partitions": "many" } }), /num.partitions/);
+await assert.rejects(start({ login: true }), /no option login/);
 const cluster = await start({ nodes: 3 });
+await assert.rejects(cluster.fail("Produce", 19, 2), /give an object/);
 assert.equal(cluster.brokers.length, 3);
 assert.strictEqual(cluster.schemaRegistryUrl, null);
 const [once, always] = [await cluster.dropResponse("Produce", { clientId: "c" }), await cluster.delay("Fetch", 5, { count: Infinity })];
