@@ -10,7 +10,7 @@
 namespace moldau::metrics {
 namespace {
 
-constexpr int64_t kPageBytes = 4096;
+constexpr int64_t kKibibyte = 1024;
 constexpr double kTicksPerSecond = 100;  // USER_HZ, whatever the kernel's own rate
 
 // Files of /proc have no size: read until they end.
@@ -61,9 +61,9 @@ std::optional<double> write_process(PrometheusText& out, io::FileSystem& files) 
     gauge("process_threads", "threads", nth_number(rest, 17));
   }
   if (cpu_seconds) out.counter("process_cpu_seconds_total", "CPU time used", *cpu_seconds);
-  const std::string memory = contents(files, "/proc/self/statm");
-  gauge("process_resident_memory_bytes", "memory in use", nth_number(memory, 1), kPageBytes);
-  gauge("process_virtual_memory_bytes", "address space in use", nth_number(memory, 0), kPageBytes);
+  const std::string memory = contents(files, "/proc/self/status");
+  gauge("process_resident_memory_bytes", "memory in use", number_after(memory, "\nVmRSS:"), kKibibyte);
+  gauge("process_virtual_memory_bytes", "address space in use", number_after(memory, "\nVmSize:"), kKibibyte);
   if (const auto entries = files.list("/proc/self/fd"))
     out.gauge("process_open_fds", "open descriptors", entries->size());
   gauge("process_max_fds", "limit of open descriptors",
