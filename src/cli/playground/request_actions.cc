@@ -60,6 +60,15 @@ Result<int32_t> choose_new_leader(const client::PartitionInfo& partition, int32_
                                                          : "no other node is running; start three nodes");
 }
 
+// A reassignment cannot name a placeholder. Each becomes the stopped node that would fill it, if there is one.
+std::vector<int32_t> without_placeholders(std::vector<int32_t> replicas, int node_count) {
+  const size_t factor = replicas.size();
+  std::erase_if(replicas, [](int32_t id) { return id < 0; });
+  for (int32_t node = 1; node <= node_count && replicas.size() < factor; ++node)
+    if (std::ranges::count(replicas, node) == 0) replicas.push_back(node);
+  return replicas;
+}
+
 // The controller would otherwise move the leader back. A node without a replica takes the place of the first one.
 Status make_preferred(client::Cluster& cluster, const LeaderMove& move, std::vector<int32_t> replicas) {
   if (replicas.front() == move.node) return {};
@@ -90,7 +99,8 @@ Status move_leader(const Running& running, client::Cluster& cluster, LeaderMove 
                 fmt::format("topic {} has no partition {}", move.topic, move.partition));
   const std::vector<int32_t> nodes = running_nodes(running.snapshot);
   TRY_ASSIGN(move.node, choose_new_leader(*partition, move.node, nodes));
-  TRY(make_preferred(cluster, move, partition->replicas));
+  TRY(make_preferred(cluster, move,
+                     without_placeholders(partition->replicas, running.snapshot.ports.node_count())));
   protocol::ElectLeadersRequest election{.timeout_ms = cluster.timeout_ms()};
   election.topic_partitions.emplace().push_back({move.topic, {move.partition}});
   // An election fails until the node is in sync.

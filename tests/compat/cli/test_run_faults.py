@@ -162,6 +162,10 @@ def test_three_nodes_share_a_count_and_move_leaders():
             assert cluster.move_leader(topic) != cluster.move_leader(topic) and stored(cluster, topic) == ["kept"]
         cluster.kill(3)
         assert cluster.move_leader("a", to=2) == 2
+        port = int(cluster.bootstrap_servers.split(",")[0].split(":")[1])
+        wait_until(lambda: len(call(port, "Metadata", 9, {"topics": []})["brokers"]) == 2, 60, "node 3 to be fenced")
+        run([MOLDAU, "topic", "create", "placeholders", "--replication-factor=5", "-b", cluster.bootstrap_servers], check=True)
+        assert [cluster.move_leader("placeholders", to=node) for node in (1, 2, 1)] == [1, 2, 1]
         with pytest.raises(moldau.Error, match="node 3 is not running"):
             cluster.move_leader("a", to=3)
 
