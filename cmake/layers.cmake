@@ -198,6 +198,7 @@ endforeach()
 if(MOLDAU_TESTS)
   list(REMOVE_ITEM test_binaries sim_test)
   add_custom_target(quick_tests DEPENDS ${test_binaries})
+  add_custom_target(format_tests DEPENDS base_test formats_test log_test metadata_test protocol_test record_test)  # for ARM64
 endif()
 
 if(MOLDAU_FUZZ)

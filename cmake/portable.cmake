@@ -5,7 +5,7 @@
 set(static_folder ${CMAKE_BINARY_DIR}/static)
 set(built_from_source ${static_folder}/mimalloc.o ${static_folder}/libisal.a ${static_folder}/libfmt.a)
 add_custom_command(OUTPUT ${built_from_source}
-  COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tools/static_libraries.py ${static_folder}
+  COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tools/static_libraries.py ${CMAKE_SYSTEM_PROCESSOR} ${static_folder}
   DEPENDS ${CMAKE_SOURCE_DIR}/tools/static_libraries.py $<TARGET_FILE:mimalloc> $<TARGET_FILE:fmt::fmt>)
 
 get_target_property(absl_location absl::hash LOCATION)

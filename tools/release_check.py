@@ -35,6 +35,8 @@ CHECKS = {
     "pipelines": "./dev build && ./dev pytest --all tests/compat/pipelines",
     "package-build": "./dev package",
     "packages": stage("packages"),
+    "arm64-build": "./dev build release moldau moldau_portable && ./dev build arm64 moldau_portable format_tests",
+    "arm64": "./dev pytest --all tests/compat/arm64",
     "sanitizer-build": "./dev build asan && ./dev build tsan moldau",
     "sanitized-units": stage("sanitized-units"),
     "sanitized-cases": stage("sanitized-cases"),

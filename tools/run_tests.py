@@ -150,7 +150,7 @@ def fuzzing(flags: Sequence[str]) -> Part:
 
 
 def cases(name: str, markers: str, workers: int, *flags: str) -> Part:
-    return pytest(name, f"{markers} and not fuzz and not pipeline", workers, f"--ignore={CHECKS}", *flags)
+    return pytest(name, f"{markers} and not fuzz and not pipeline and not emulated", workers, f"--ignore={CHECKS}", *flags)
 
 
 def checks_tests() -> Part:

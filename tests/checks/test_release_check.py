@@ -94,12 +94,13 @@ def test_a_part_is_not_kept_if_the_work_tree_has_changed(root, monkeypatch):
     assert run_part(root, monkeypatch, "true") == (True, ["passed"])
 
 
-def test_only_their_own_check_runs_the_pipelines():
+@pytest.mark.parametrize("check", ["pipelines", "arm64"])
+def test_only_their_own_check_runs_the_cases_of(check):
     def collected(command):
         listed = subprocess.run([*command, "--list", "-qq"], cwd=run_tests.ROOT, capture_output=True, text=True)
         assert listed.returncode in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED), listed.stdout
         return listed.returncode == pytest.ExitCode.OK
-    arguments = CHECKS["pipelines"].partition("./dev pytest ")[2].split()
+    arguments = CHECKS[check].partition("./dev pytest ")[2].split()
     assert collected([sys.executable, "-m", "pytest", *arguments])
     any_case = run_tests.cases("any case", "(full or not full)", 0, *arguments)
     assert not collected([word for word in any_case.command if "{report}" not in word])

@@ -7,7 +7,7 @@ import pathlib
 import re
 import shutil
 
-from packager.programs import debian_architecture, run
+from packager.programs import run
 from packager.release import PACKAGING, Release, put
 
 DEBIAN = PACKAGING / "debian"
@@ -22,13 +22,13 @@ def build_deb(release: Release, work: pathlib.Path, output: pathlib.Path) -> pat
                                          for path in files if path != root / CONFIGURATION))
     put(root / "DEBIAN/conffiles", f"/{CONFIGURATION}\n")
     put(root / "DEBIAN/control", (DEBIAN / "control.in").read_text().format(
-        version=release.version, architecture=debian_architecture(), glibc=_newest_glibc(release.program),
+        version=release.version, architecture=release.machine.architecture, glibc=_newest_glibc(release.program),
         size=sum(path.stat().st_size // 1024 + 1 for path in files)))
     for script in ("postinst", "prerm", "postrm"):
         put(root / "DEBIAN" / script, DEBIAN / script, 0o755)
     for path in (root, *root.rglob("*")):
         os.utime(path, (release.time, release.time))
-    package = output / f"moldau_{release.version}_{debian_architecture()}.deb"
+    package = output / f"moldau_{release.version}_{release.machine.architecture}.deb"
     run("env", f"SOURCE_DATE_EPOCH={release.time}", "dpkg-deb", "--root-owner-group", "-Zxz", "-z2", "--build", root, package)
     return package
 

@@ -3,7 +3,7 @@ import pathlib
 import re
 
 from console_workspace import bundled_licences
-from packager.programs import installed_source
+from packager.machine import Machine
 
 LIBRARIES = ("libabsl-dev", "libcjose-dev", "libcli11-dev", "libfmt-dev", "libisal-dev", "libjansson-dev", "liblz4-dev", "libmimalloc-dev",
              "libprotobuf-dev", "libprotozero-dev", "libpugixml-dev", "libre2-dev", "libsnappy-dev", "libssl-dev", "libxxhash-dev", "libzstd-dev",
@@ -16,8 +16,8 @@ Its web console contains jsdiff, Preact and uPlot, as npm distributes them.
 """
 
 
-def copyright_text(package: str) -> str:
-    return pathlib.Path(f"/usr/share/doc/{package}/copyright").read_text()
+def copyright_text(machine: Machine, package: str) -> str:
+    return machine.path(f"/usr/share/doc/{package}/copyright").read_text()
 
 
 def common_licences(text: str) -> list[pathlib.Path]:
@@ -26,8 +26,8 @@ def common_licences(text: str) -> list[pathlib.Path]:
     return sorted(path for path in paths if path.exists())
 
 
-def third_party_notices() -> str:
-    parts = [(" ".join(installed_source(package)), copyright_text(package)) for package in LIBRARIES]
+def third_party_notices(machine: Machine) -> str:
+    parts = [(" ".join(machine.source_of(package)), copyright_text(machine, package)) for package in LIBRARIES]
     parts += bundled_licences()
     parts += [(str(path), path.read_text()) for path in common_licences("".join(text for _, text in parts))]
     return INTRODUCTION + "".join(f"\n{'=' * 79}\n{title}\n{'=' * 79}\n\n{text}" for title, text in parts)

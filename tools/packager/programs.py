@@ -1,4 +1,4 @@
-"""Running other programs, and asking dpkg about installed packages."""
+"""Running other programs."""
 import os
 import pathlib
 import subprocess
@@ -13,14 +13,3 @@ def run(*command: str | pathlib.Path, cwd: pathlib.Path | None = None) -> str:
     if done.returncode != 0:
         raise SystemExit(f"{' '.join(map(str, command))} ended with {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-4000:]}")
     return done.stdout
-
-
-def debian_architecture() -> str:
-    """This machine's: amd64 or arm64."""
-    return run("dpkg", "--print-architecture").strip()
-
-
-def installed_source(package: str) -> tuple[str, str]:
-    """The name and version of the source package that an installed Debian package was built from."""
-    name, version = run("dpkg-query", "--show", "--showformat=${source:Package} ${source:Version}\n", package).split()[:2]
-    return name, version

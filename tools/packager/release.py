@@ -9,6 +9,7 @@ import tarfile
 import time
 from collections.abc import Mapping
 
+from packager.machine import Machine
 from packager.notices import third_party_notices
 from packager.programs import run
 
@@ -20,6 +21,7 @@ GLIBC = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.
 
 @dataclasses.dataclass(frozen=True)
 class Release:
+    machine: Machine
     version: str
     time: int            # of every file in the packages, in seconds since 1970
     tree: pathlib.Path   # bin/ and share/
@@ -35,20 +37,20 @@ def too_new_symbols(program: pathlib.Path) -> list[str]:
     return [f"{name} ({major}.{minor})" for name, major, minor in found if (int(major), int(minor)) > OLDEST_GLIBC]
 
 
-def stage_release(build: pathlib.Path, portable: pathlib.Path, work: pathlib.Path) -> Release:
+def stage_release(machine: Machine, build: pathlib.Path, portable: pathlib.Path, work: pathlib.Path) -> Release:
     """Installs into `work`, with the stripped portable program in the place of the ordinary one."""
     if others := set(re.findall(r"NEEDED\s+(\S+)", run("objdump", "--private-headers", portable))) - GLIBC:
         raise SystemExit(f"{portable} needs more than glibc: {', '.join(sorted(others))}")
     if symbols_needed := too_new_symbols(portable):
         raise SystemExit(f"{portable} needs a newer glibc for {', '.join(symbols_needed)}; see packaging/older_glibc.cc")
-    release = Release(run(portable, "--version").strip(), _release_time(), work / "tree", work / "debug")
+    release = Release(machine, run(*machine.emulator, portable, "--version").strip(), _release_time(), work / "tree", work / "debug")
     run("cmake", "--install", build, "--prefix", release.tree)
     symbols = release.debug / "bin" / "moldau.debug"
     symbols.parent.mkdir(parents=True)
-    run("objcopy", "--only-keep-debug", portable, symbols)
+    run(machine.tool("objcopy"), "--only-keep-debug", portable, symbols)
     symbols.chmod(0o644)
-    run("objcopy", "--strip-all", "--remove-section=.comment", f"--add-gnu-debuglink={symbols}", portable, release.program)
-    put(release.tree / "share/doc/moldau/THIRD-PARTY-NOTICES", third_party_notices())
+    run(machine.tool("objcopy"), "--strip-all", "--remove-section=.comment", f"--add-gnu-debuglink={symbols}", portable, release.program)
+    put(release.tree / "share/doc/moldau/THIRD-PARTY-NOTICES", third_party_notices(machine))
     return release
 
 
