@@ -152,7 +152,8 @@ def _write_indexes(layout: pathlib.Path, architectures: Sequence[str]) -> None:
         return "blobs/" + str(descriptor["digest"]).replace(":", "/")
 
     named = {entry.pop("annotations")[REFERENCE]: entry for entry in json.loads((layout / "index.json").read_text())["manifests"]}
-    images, for_docker = [], []
+    images: list[dict[str, Any]] = []
+    for_docker: list[dict[str, Any]] = []
     for architecture in architectures:
         images.append(named[architecture] | {"platform": {"os": "linux", "architecture": architecture}})
         manifest = json.loads((layout / blob(images[-1])).read_text())

@@ -116,8 +116,9 @@ async function playground<Row>(
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}=${String(value)}`);
   const line = ["playground", action, `--dir=${folder}`, "--format=json", ...given, "--", ...words.map(String)];
-  const { stdout } = await promisify(execFile)(program, line).catch((error: Error & { stderr?: string }) => {
-    throw new Error(error.stderr?.trim() || error.message, { cause: error });
+  const { stdout } = await promisify(execFile)(program, line).catch((error: unknown) => {
+    const { stderr, message } = error as Error & { stderr?: string };
+    throw new Error(stderr?.trim() || message, { cause: error });
   });
   return JSON.parse(stdout) as [Row, ...Row[]];
 }

@@ -1,6 +1,5 @@
 #include "cli/init/cluster_layout.h"
 
-#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/quote.h"
+#include "cli/context/jaas_login.h"
 #include "config/properties.h"
 #include "config/value.h"
 #include "io/transport.h"
@@ -21,15 +21,9 @@ namespace {
 
 constexpr int kInitClientPort = 9092, kInitControllerPort = 9093, kInitBrokerPort = 9094,
               kInitRegistryPort = 8081, kInitAdminPort = 9404;
-constexpr std::string_view kScramEntry = "org.apache.kafka.common.security.scram.ScramLoginModule required";
-constexpr std::string_view kPlainEntry = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 
 std::string at_port(const std::string& host, int port) {
   return io::Endpoint{host, static_cast<uint16_t>(port)}.text();
-}
-
-std::string as_property(std::string_view value) {
-  return absl::StrReplaceAll(std::string(value), {{"\\", "\\\\"}});
 }
 
 bool is_host_name(std::string_view host) {
@@ -44,15 +38,6 @@ bool is_host_name(std::string_view host) {
 }
 
 }  // namespace
-
-std::string jaas_login(std::string_view mechanism, std::string_view user, std::string_view password) {
-  const auto escaped = [](std::string_view text) {
-    return absl::StrReplaceAll(std::string(text), {{"\\", "\\\\"}, {"\"", "\\\""}});
-  };
-  return as_property(fmt::format(R"({} username="{}" password="{}";)",
-                                 mechanism == "PLAIN" ? kPlainEntry : kScramEntry, escaped(user),
-                                 escaped(password)));
-}
 
 bool is_ip_address(std::string_view host) {
   return authorizer::Address::parse(host).bits != 0;

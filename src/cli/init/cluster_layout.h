@@ -36,8 +36,6 @@ std::string node_properties(const ClusterLayout& layout, const NodeFile& node);
 // An entry of moldau.initial.users that has a hash in place of the password.
 std::string initial_user(std::string_view name, std::string_view password, std::string_view salt);
 
-// The value of sasl.jaas.config in a file of properties, for PLAIN or SCRAM.
-std::string jaas_login(std::string_view mechanism, std::string_view user, std::string_view password);
 // The administrator's settings. `authority` is the absolute path of the authority's certificate.
 std::string java_properties(const ClusterLayout& layout, const std::string& authority,
                             std::string_view password);

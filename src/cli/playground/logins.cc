@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "base/json/json.h"
-#include "cli/init/cluster_layout.h"
+#include "cli/context/jaas_login.h"
 #include "cli/playground/folder.h"
 
 namespace moldau::cli::playground {

@@ -9,12 +9,8 @@
 #include "client/socket_wire.h"
 #include "io/posix/posix_runtime.h"
 #include "operations/admin/reassignments.h"
+#include "operations/operate/forced_changes.h"
 #include "ports/fault_table.h"
-#include "protocol/messages/consumer_group_heartbeat.h"
-#include "protocol/messages/elect_leaders.h"
-#include "protocol/messages/leave_group.h"
-#include "protocol/messages/share_group_heartbeat.h"
-#include "protocol/messages/streams_group_heartbeat.h"
 
 namespace moldau::cli::playground {
 namespace {
@@ -101,11 +97,9 @@ Status move_leader(const Running& running, client::Cluster& cluster, LeaderMove 
   TRY_ASSIGN(move.node, choose_new_leader(*partition, move.node, nodes));
   TRY(make_preferred(cluster, move,
                      without_placeholders(partition->replicas, running.snapshot.ports.node_count())));
-  protocol::ElectLeadersRequest election{.timeout_ms = cluster.timeout_ms()};
-  election.topic_partitions.emplace().push_back({move.topic, {move.partition}});
   // An election fails until the node is in sync.
   for (client::Retry retry(cluster);;) {
-    TRY(cluster.ask(election));
+    TRY(client::ask_for_preferred_leader(cluster, move.topic, move.partition));
     TRY(cluster.learn_brokers());
     if (std::ranges::all_of(nodes, [&](int32_t node) { return shows_leader(cluster, node, move); })) break;
     if (!retry.again(ErrorCode::kLeaderNotAvailable))
@@ -120,34 +114,13 @@ struct MemberChoice {
   std::string group, member_id, client_id;
 };
 
-// The coordinator treats a member that has left like one that has expired.
-Status remove_member(client::Cluster& cluster, const client::GroupInfo& group, const std::string& member) {
-  constexpr int32_t kLeaves = -1;
-  const auto send = [&](const auto& request) -> Status {
-    const auto error_of = [](const auto& response) { return ErrorCode{response.error_code}; };
-    TRY_ASSIGN(const auto reply, client::ask_coordinator(cluster, group.name, request, error_of));
-    if (reply->error_code == 0) return {};
-    return std::unexpected(client::answer_error("member " + member, reply->error_code));
-  };
-  const auto leave_by = [&](auto heartbeat) {
-    heartbeat.group_id = group.name;
-    heartbeat.member_id = member;
-    heartbeat.member_epoch = kLeaves;
-    return send(heartbeat);
-  };
-  if (group.type == "consumer") return leave_by(protocol::ConsumerGroupHeartbeatRequest());
-  if (group.type == "share") return leave_by(protocol::ShareGroupHeartbeatRequest());
-  if (group.type == "streams") return leave_by(protocol::StreamsGroupHeartbeatRequest());
-  return send(protocol::LeaveGroupRequest{.group_id = group.name, .members = {{.member_id = member}}});
-}
-
 Status expire_members(const Running& running, client::Cluster& cluster, const MemberChoice& choice) {
   TRY_ASSIGN(const client::GroupInfo group, client::describe_group(cluster, choice.group));
   Table expired{"members", {"group", "member_id", "client_id"}, {}};
   for (const client::GroupMember& member : group.members) {
     if (!choice.member_id.empty() && member.id != choice.member_id) continue;
     if (!choice.client_id.empty() && member.client_id != choice.client_id) continue;
-    TRY(remove_member(cluster, group, member.id));
+    TRY(client::remove_member(cluster, group, member.id));
     expired.rows.push_back({group.name, member.id, member.client_id});
   }
   if (expired.rows.empty())

@@ -4,7 +4,7 @@
 
 #include <charconv>
 
-#include "cli/init/cluster_layout.h"
+#include "cli/context/jaas_login.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::cli::test_run {
@@ -52,7 +52,7 @@ std::string login_properties(const playground::Login& admin) {
       "listener.name.plaintext.plain.sasl.jaas.config={0}\n"
       "listener.name.plaintext.scram-sha-256.sasl.jaas.config={1}\n"
       "listener.name.plaintext.scram-sha-512.sasl.jaas.config={1}\n",
-      entry, "org.apache.kafka.common.security.scram.ScramLoginModule required;");
+      entry, std::string(kScramEntry) + ";");
 }
 
 std::vector<std::string> authorizer_settings(std::string_view super_users) {

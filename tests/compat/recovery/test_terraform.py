@@ -41,7 +41,7 @@ def test_a_group_continues_after_terraform_replaced_its_topic(context):
         return run([tofu, *action, "-no-color"], cwd=context.folder, env=env, within=300, check=True).stdout
 
     def read(*until):
-        return run(["kcat", "-q", "-b", server, "-X", "auto.offset.reset=earliest", *until, "-G", "billing", "orders"], within=120, check=True).stdout.split()
+        return run(["kcat", "-q", "-b", server, "-X", "auto.offset.reset=earliest", *until, "-G", "billing", "orders"], check=True).stdout.split()
 
     terraform(6, "apply", "-auto-approve")
     for partition in range(6):
