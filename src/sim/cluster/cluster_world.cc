@@ -223,7 +223,7 @@ void ClusterWorld::wipe(Node& node) {
   ASSERT(!node.is_controller || node.id == plan_.victim, "a voter must not forget its votes");
   crash(node, Crash::kPowerLoss);
   invariants_.lost_disk(node.id);
-  node.has_lost_disk = true;
+  ++node.lost_disks;
   for (const std::string& directory : plan_.all_dirs()) node.machine->disk().erase(directory);
 }
 
@@ -335,9 +335,9 @@ std::vector<PartitionName> ClusterWorld::awaiting_operator() {
       const bool was_deleted = sight != ledger.replicas().end() && sight->second.may_be_deleted;
       if (!is_online) return was_deleted || directory != kLostDirectory;
       // The topic may have been created while the broker was down, and assigned to the disk that it had lost.
-      const bool may_be_on_lost_disk = by_id(broker)->has_lost_disk && ledger.committed_end() == 0;
+      const bool may_be_on_lost_disk = by_id(broker)->lost_disks > 0 && ledger.committed_end() == 0;
       const bool may_be_half_copied =
-          (by_id(broker)->has_lost_disk || was_deleted) && !p->is_clean_member(BrokerId(broker)) &&
+          (by_id(broker)->lost_disks > 0 || was_deleted) && !p->is_clean_member(BrokerId(broker)) &&
           std::cmp_less_equal(p->isr.size() + p->elr.size(), std::max<int>(p->slack, 1));
       return may_be_on_lost_disk || may_be_half_copied || (was_deleted && sight->second.log_end == 0);
     };

@@ -28,7 +28,7 @@ class ClusterWorld {
     Instant ill_until{};           // never well before
     bool ill = false;              // until well() is told
     bool has_crashed = false;
-    bool has_lost_disk = false;
+    int lost_disks = 0;
     Instant stands_still_until{};  // some of its lanes may: it is paused, or its disk stalls
     int64_t served_on_mount = -1;  // SimFileSystem::mounts() when its last process served; -1: it never did
     int refusals = 0;              // of the victim: starts that failed in a row

@@ -163,10 +163,14 @@ class RegistryWorkload final : public Workload {
   }
 
   void excuse_suspension(const json::Value& refusal) {
-    const ClusterPlan& plan = cluster_.plan();
+    const auto& met = world_.rare.counts();
+    const bool has_lost_bytes = met.contains("damage: a partition") ||
+                                std::ranges::any_of(cluster_.nodes(), [](const ClusterWorld::Node& node) {
+                                  return node.lost_disks > 0;
+                                });
     const auto crashed_brokers = std::ranges::count_if(
         cluster_.nodes(), [](const ClusterWorld::Node& node) { return node.is_broker && node.has_crashed; });
-    if (plan.recovery || ((plan.damage || plan.loses_disks()) && crashed_brokers >= 2))
+    if (met.contains("recovery: a new quorum") || (has_lost_bytes && crashed_brokers >= 2))
       return allow(world_.rare, Allowance::kSuspendedRegistry);
     world_.report.violate("registry: liveness", json::serialize(refusal));
   }

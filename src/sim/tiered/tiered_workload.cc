@@ -128,7 +128,7 @@ class TieredWorkload final : public Workload {
     // Only a broker that has seen a topic in this history of the metadata deletes its objects.
     const bool lacks_proof =
         cluster_.plan().recovery || std::ranges::all_of(cluster_.nodes(), [](const ClusterWorld::Node& node) {
-          return !node.is_broker || node.has_lost_disk;
+          return !node.is_broker || node.lost_disks > 0;
         });
     if (lacks_proof &&
         std::erase_if(suspects, [&](const std::string& key) { return !is_of_existing_topic(key); }) > 0)

@@ -171,6 +171,11 @@ bool has_met_hidden_log(ClusterWorld& cluster) {
   if (cluster.report().clean() || !cluster.rare().counts().contains(kTwoOthersDown)) return false;
   const auto& [invariant, text] = cluster.report().violations().front();
   if (invariant != "liveness" || !text.contains("(leader -1, ISR []")) return false;
+  const BrokerId victim(cluster.plan().victim);
+  for (const auto& [id, ledger] : cluster.invariants().partitions()) {
+    const PartitionRegistration* p = cluster.invariants().image()->partition(id);
+    if (p && p->isr.empty() && !p->is_member(victim) && p->last_leader != victim) return false;
+  }
   allow(cluster.rare(), Allowance::kHiddenLog);
   return true;
 }

@@ -41,7 +41,7 @@ VictimFaults::VictimFaults(ClusterWorld& cluster)
 
 void VictimFaults::take_copy() {
   copy_ = disk().clone(0);
-  copied_machine_ = victim_.machine;
+  copied_disk_ = disk_identity();
 }
 
 void VictimFaults::strike(VictimFault fault) {
@@ -128,7 +128,7 @@ void VictimFaults::harm_file() {
   const std::string path = any_file(source, cluster_.plan().all_dirs(), dice_);
   if (path.empty()) return;
   // A new disk counts its manifest's writes from zero again, so a copy from the former disk can pass for a current one.
-  if (older && path.ends_with("/manifest") && (copied_machine_ != victim_.machine || victim_.has_lost_disk))
+  if (older && path.ends_with("/manifest") && copied_disk_ != disk_identity())
     return allow(cluster_.rare(), Allowance::kForeignManifest);
   cluster_.rare().met("victim's file: " + kind_of_file(path));
   const int64_t size = source.content(path)->size();

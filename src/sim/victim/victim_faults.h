@@ -24,6 +24,7 @@ class VictimFaults {
 
  private:
   SimFileSystem& disk() { return victim_.machine->disk(); }
+  std::pair<const SimNode*, int> disk_identity() const { return {victim_.machine, victim_.lost_disks}; }
   void stop();
   std::string any_directory();
   void note_older_metadata(const std::string& directory);
@@ -37,7 +38,7 @@ class VictimFaults {
   Prng& dice_;
   ClusterWorld::Node& victim_;
   std::unique_ptr<SimFileSystem> copy_;
-  const SimNode* copied_machine_ = nullptr;
+  std::pair<const SimNode*, int> copied_disk_;                       // see disk_identity()
   std::map<std::string, std::unique_ptr<SimFileSystem>> unmounted_;  // by directory
   WallMs clock_error_ms_ = 0;
 };
