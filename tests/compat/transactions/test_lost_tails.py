@@ -61,6 +61,7 @@ def test_a_commit_does_not_include_an_earlier_transaction(node, topic):
 
 
 def test_a_leader_with_an_idle_follower_refuses_the_next_transaction_too(context):
+    context.use_kafka_defaults()  # the journal would bring synced bytes back
     cluster = new_cluster(context, 2, {"transaction.state.log.num.partitions": "1"}).start()
     node = cluster.brokers[1]
     create(cluster, STATE, [1])
