@@ -41,15 +41,18 @@ FaultTopic topic_of(const FaultRule& rule, const ClusterImage& image) {
 
 void FaultHook::handle(api::Request request, api::Responder responder) {
   const auto entries = table_.entries();
-  std::optional<DecodedRequest> decoded;
-  if (std::ranges::any_of(entries, &ports::FaultTable::Entry::is_active)) decoded = decode_request(request);
+  const protocol::ApiKey key{protocol::Decoder(request.frame).i16()};
+  const auto may_apply = [key](const ports::FaultTable::Entry& entry) {
+    return entry.rule.api == key && entry.is_active();
+  };
+  const auto decoded = std::ranges::any_of(entries, may_apply) ? decode_request(request) : std::nullopt;
   if (!decoded || is_exempt_from_faults(decoded->client_id))
     return next_.handle(std::move(request), std::move(responder));
 
   for (ports::FaultTable::Entry& entry : entries) {
     const FaultRule& rule = entry.rule;
     const std::string_view client_id = rule.client_id.data();
-    if (rule.api != decoded->api->key || !entry.is_active()) continue;
+    if (!may_apply(entry)) continue;
     if (!client_id.empty() && client_id != decoded->client_id) continue;
     // The client then names them all. This does not count as a fault.
     if (hides_partitions(rule, *decoded->body))
