@@ -211,9 +211,7 @@ class FileApplier {
   }
 
   Result<std::string> password_of(const ClusterSpec::User& user) {
-    if (!user.password_file.empty())
-      return read_new_password(session_,
-                               std::filesystem::path(user.line.file).parent_path() / user.password_file);
+    if (!user.password_file.empty()) return read_new_password(session_, password_path(user));
     const char* value = std::getenv(user.password_variable.c_str());
     // Not its name: that may be the password itself, by mistake.
     if (!value || *value == 0)

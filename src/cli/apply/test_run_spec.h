@@ -9,6 +9,8 @@ namespace moldau::cli {
 // The hidden option of `moldau apply` that names the run's folder.
 inline constexpr const char* kTestRunOption = "--for-run-in";
 
+std::string password_path(const ClusterSpec::User& user);  // of a user with a password file
+
 using ReadPassword = std::function<Result<std::string>(const ClusterSpec::User&)>;
 
 // Drops the brokers that the run lacks. Each user gets a password in `passwords`: the file's, or else a random one. If the run has

@@ -192,6 +192,13 @@ def test_productions_file_works_without_logins(tmp_path):
     assert "User:billing" in done.stdout and "Add --logins" in done.stderr and "no broker 101" in done.stderr
 
 
+def test_a_wrong_password_file_is_reported_and_not_replaced(tmp_path):
+    (tmp_path / "cluster.yaml").write_text("users: {u: {password-file: secret}}")
+    (tmp_path / "secret").write_text("")
+    done = run([MOLDAU, "run", "--logins", "--apply", tmp_path, "--", "true"])
+    assert done.returncode == 1 and "line 1: user u" in done.stderr, done
+
+
 def test_logins_enforce_the_acls_of_productions_file(tmp_path, capsys):
     (tmp_path / "cluster.yaml").write_text(PRODUCTION)
     with moldau.start(apply=tmp_path, logins=True, schema_registry=True) as cluster:
