@@ -14,6 +14,12 @@ bool can_get_replicas(const SurveyedBroker& broker) {
   return broker.accepts && !broker.disks.empty();
 }
 
+// One in `factor` new replicas becomes the preferred leader, so that the first broker does not lead everything.
+// The topic's id spreads the topics that have few partitions.
+bool is_turn_to_lead(const TopicPartition& which, size_t factor) {
+  return ((which.topic_id.low % factor) + static_cast<size_t>(which.partition.value)) % factor == 0;
+}
+
 class Growth {
  public:
   explicit Growth(Pass& pass)
@@ -37,8 +43,8 @@ class Growth {
   void add_replica(const TopicPartition& which, const PartitionRegistration& p) {
     const Survey& survey = pass_.survey;
     Move move{Reason::kGrowth, p.replicas.to_vector(), {}};
-    move.original.push_back(kNoReplica);
-    const size_t place = p.replicas.size();
+    const size_t place = is_turn_to_lead(which, p.replicas.size() + 1) ? 0 : p.replicas.size();
+    move.original.insert(move.original.begin() + static_cast<ptrdiff_t>(place), kNoReplica);
     bool lacks_space = false;
     const auto chosen = survey.choose(which, move.original, place, [&](int32_t id) -> std::optional<int> {
       if (!can_get_replicas(survey.broker(id))) return std::nullopt;

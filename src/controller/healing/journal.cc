@@ -15,7 +15,7 @@ namespace {
 
 // Keys and values are lists:
 //   started                          true
-//   move,TOPIC_ID,PARTITION          REASON,ORIGINAL...,TARGET...; a growth's last original is -1
+//   move,TOPIC_ID,PARTITION          REASON,ORIGINAL...,TARGET...; one of a growth's originals is -1
 //   established,BROKER               true
 //   lost,BROKER                      EPOCH
 //   rate,BROKER,SIDE                 RATE
@@ -34,7 +34,7 @@ std::optional<Move> parse_move(std::string_view value) {
   if (reason == kReasonNames.end()) return std::nullopt;
   Move move{static_cast<Reason>(reason - kReasonNames.begin()), {}, {}};
   for (size_t i = 1; i < words.size(); ++i) {
-    const bool is_vacant = move.reason == Reason::kGrowth && i == words.size() / 2;
+    const bool is_vacant = move.reason == Reason::kGrowth && i <= words.size() / 2 && words[i] == "-1";
     const auto id = is_vacant ? kNoReplica : parse_id(words[i]);
     if (!id) return std::nullopt;
     (i <= words.size() / 2 ? move.original : move.target).push_back(*id);

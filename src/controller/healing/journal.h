@@ -19,7 +19,8 @@ namespace moldau::healing {
 
 enum class Reason : uint8_t { kLostBroker, kFillingDisk, kRackSpread, kNewBroker, kUnevenSize, kGrowth };
 
-inline constexpr int32_t kNoReplica = -1;  // the last of a growing partition's original replicas
+inline constexpr int32_t kNoReplica =
+    -1;  // among a growing partition's original replicas, at the new one's place
 
 // target[i] replaces original[i]. A broker that is in both lists has the same position in both.
 struct Move {

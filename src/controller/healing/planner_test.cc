@@ -611,6 +611,11 @@ class GrowthTest : public HealingTest {
     c_.restart(id);
     c_.settle();
   }
+  std::string sorted_replicas(int32_t index = 0) {
+    std::vector<int32_t> ids = test::partition(c_, "t", index)->replicas.to_vector();
+    std::ranges::sort(ids);
+    return fmt::format("{}", fmt::join(ids, ","));
+  }
   bool has_goal() const { return replica_goal(c_.image(), c_.image().topic("t")->id).has_value(); }
 };
 
@@ -622,7 +627,7 @@ TEST_F(GrowthTest, ADefaultFactorGainsReplicasUpToThreeUnderAThrottle) {
   c_.failover();
   c_.broker(2).lags = false;
   for (const int32_t id : {3, 4}) join(id);
-  EXPECT_EQ(replicas(0) + " " + replicas(1), "1,2,3 1,2,3");
+  EXPECT_EQ(sorted_replicas(0) + " " + sorted_replicas(1), "1,2,3 1,2,3");
   EXPECT_TRUE(test::has_replicas(c_, "chosen", {1}));
   EXPECT_FALSE(has_goal());
   EXPECT_EQ(throttles(c_), "");
@@ -635,14 +640,26 @@ TEST_F(GrowthTest, AMoveToABrokerThatDiesIsGivenUp) {
   wait(3min);
   EXPECT_EQ(replicas(), "1");
   join(3);
-  EXPECT_EQ(replicas(), "1,3");
+  EXPECT_EQ(sorted_replicas(), "1,3");
+}
+
+TEST_F(GrowthTest, BrokersInOtherRacksGetTheirShareOfThePreferredLeaders) {
+  test::create(c_, "wide", {}, 6);
+  for (const int32_t id : {2, 3}) {
+    c_.broker(id).rack = fmt::format("rack-{}", id);
+    join(id);
+  }
+  std::map<int32_t, int> leaders;
+  c_.image().topic("wide")->partitions.for_each(
+      [&](PartitionId, const PartitionRegistration& p) { ++leaders[p.replicas.raw().front()]; });
+  EXPECT_EQ(leaders, (std::map<int32_t, int>{{1, 2}, {2, 2}, {3, 2}}));
 }
 
 TEST_F(GrowthTest, AChangedFactorOrADeletionEndsTheGoal) {
   join(2);
   test::reassign(c_, "t", 0, {{2}});
   join(3);
-  EXPECT_EQ(replicas(0) + " " + replicas(1), "2 1,2");
+  EXPECT_EQ(replicas(0) + " " + sorted_replicas(1), "2 1,2");
   c_.kill(3);
   c_.settle();
   test::create(c_, "gone", {}, 1);

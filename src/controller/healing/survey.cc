@@ -126,8 +126,9 @@ Space Survey::space_with(int32_t id, const TopicPartition& which) const {
 
 bool Survey::shares_rack(std::span<const int32_t> replicas, size_t place, int32_t id) const {
   for (size_t i = 0; i < replicas.size(); ++i) {
+    if (i == place) continue;  // it may be vacant
     const SurveyedBroker& other = broker(replicas[i]);
-    if (i != place && !other.lost && other.rack == broker(id).rack) return true;
+    if (!other.lost && other.rack == broker(id).rack) return true;
   }
   return false;
 }
@@ -136,8 +137,8 @@ void Survey::note_target(const TopicPartition& which, std::span<const int32_t> b
                          std::span<const int32_t> after) {
   counts_of(which.topic_id);
   for (ReplicaCounts* counts : {&totals_, &topics_.at(which.topic_id)}) {
-    counts->add(before, -1);
-    counts->add(after, 1);
+    counts->add(ReplicaList(before).without(BrokerId(kNoReplica)).raw(), -1);
+    counts->add(ReplicaList(after).without(BrokerId(kNoReplica)).raw(), 1);
   }
   for (size_t i = 0; i < after.size(); ++i)
     if (after[i] != before[i] && after[i] != kNoReplica)
