@@ -92,7 +92,7 @@ groups:
           runbook: "docs/operate/alerts.md#disks"
 
       - alert: MoldauDiskSpaceLow
-        expr: (moldau_disk_free_bytes - moldau_disk_reserve_bytes >= 0) / moldau_disk_total_bytes < 0.1
+        expr: ((moldau_disk_free_bytes - moldau_disk_reserve_bytes >= 0) + moldau_disk_deleted_topics_bytes) / moldau_disk_total_bytes < 0.1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -51,6 +51,7 @@ bool BrokerDisks::on_checked(const io::DiskReserve& disk) {
   const int64_t usable = disk.space().usable_bytes;
   const int64_t used = std::max<int64_t>(std::exchange(surveys_[*root].checked_bytes, usable) - usable, 0);
   p_.assignment.kept_logs().free_space(*root, (2 * disk.reserve_bytes()) + (kChecksAhead * used) - usable);
+  p_.monitor.set_kept_bytes(disk.directory(), p_.assignment.kept_logs().bytes(*root));
   survey_if_due(*root, disk);
   return p_.directories.set_full(*root, full);
 }

@@ -18,7 +18,7 @@ constexpr Duration kDiskProbeInterval = std::chrono::seconds(60);
 
 struct DiskGauges {
   std::string directory;
-  int64_t total = 0, free = 0, reserve = 0;
+  int64_t total = 0, free = 0, reserve = 0, kept = 0;
 };
 
 void write_disk_gauges(metrics::PrometheusText& out, const std::vector<DiskGauges>& disks) {
@@ -29,6 +29,8 @@ void write_disk_gauges(metrics::PrometheusText& out, const std::vector<DiskGauge
   write("moldau_disk_total_bytes", "size of the directory's file system", &DiskGauges::total);
   write("moldau_disk_free_bytes", "free space of the directory's file system", &DiskGauges::free);
   write("moldau_disk_reserve_bytes", "free space below which producers are refused", &DiskGauges::reserve);
+  write("moldau_disk_deleted_topics_bytes", "logs of deleted topics, which go before a producer is refused",
+        &DiskGauges::kept);
 }
 
 io::IoStatus check_directory(io::FileSystem& files, io::DiskReserve& reserve, int64_t replicas, int64_t bytes,
@@ -78,6 +80,11 @@ void DiskMonitor::set_contents(const std::string& directory, int64_t replicas, i
   }
 }
 
+void DiskMonitor::set_kept_bytes(const std::string& directory, int64_t bytes) {
+  for (Watched& disk : disks_)
+    if (disk.reserve->directory() == directory) disk.kept_bytes = bytes;
+}
+
 void DiskMonitor::set_offline(const std::string& directory) {
   stalls_.ignore(directory);
   for (Watched& disk : disks_) disk.is_offline |= disk.reserve->directory() == directory;
@@ -86,7 +93,7 @@ void DiskMonitor::set_offline(const std::string& directory) {
 std::vector<const io::DiskReserve*> DiskMonitor::online() const {
   std::vector<const io::DiskReserve*> out;
   for (const Watched& disk : disks_)
-    if (!disk.is_offline && disk.reserve->space().total_bytes > 0) out.push_back(disk.reserve.get());
+    if (disk.is_online()) out.push_back(disk.reserve.get());
   return out;
 }
 
@@ -153,9 +160,10 @@ void DiskMonitor::add_metrics(metrics::Registry& registry) const {
   registry.add([this](const metrics::Scrape&) {
     std::vector<DiskGauges> disks;
     disks.reserve(disks_.size());
-    for (const io::DiskReserve* disk : online())
-      disks.push_back(
-          {disk->directory(), disk->space().total_bytes, disk->space().usable_bytes, disk->reserve_bytes()});
+    for (const Watched& disk : disks_)
+      if (disk.is_online())
+        disks.push_back({disk.reserve->directory(), disk.reserve->space().total_bytes,
+                         disk.reserve->space().usable_bytes, disk.reserve->reserve_bytes(), disk.kept_bytes});
     return [disks = std::move(disks)](metrics::PrometheusText& out) { write_disk_gauges(out, disks); };
   });
 }

@@ -39,6 +39,7 @@ class DiskMonitor {
   DiskStalls& stalls() { return stalls_; }
   void set_reserve(int64_t bytes);
   void set_contents(const std::string& directory, int64_t replicas, int64_t log_bytes);
+  void set_kept_bytes(const std::string& directory, int64_t bytes);
   void set_offline(const std::string& directory);
 
   const io::ReservingFileSystem& files() const { return runtime_.files(); }
@@ -53,10 +54,12 @@ class DiskMonitor {
     std::shared_ptr<io::DiskReserve> reserve;
     io::BlockingPool* pool = nullptr;
     Instant next_probe;
-    int64_t replicas = 0, log_bytes = 0;
+    int64_t replicas = 0, log_bytes = 0, kept_bytes = 0;
     bool is_checking = false, is_suspect = false, is_offline = false, was_full = false;
     std::optional<Instant> metadata_blocked_since = {};
     io::Timer timer = {};
+
+    bool is_online() const { return !is_offline && reserve->space().total_bytes > 0; }
   };
 
   void check(Watched& disk);

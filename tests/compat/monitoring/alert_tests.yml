@@ -21,6 +21,11 @@ tests:
       - {series: 'moldau_disk_total_bytes{job="c",instance="a",directory="/d"}', values: 1000x20}
       - {series: 'moldau_disk_reserve_bytes{job="c",instance="a",directory="/d"}', values: 10x20}
       - {series: 'moldau_disk_free_bytes{job="c",instance="a",directory="/d"}', values: 500 100x9 9x9}
+      - {series: 'moldau_disk_deleted_topics_bytes{job="c",instance="a",directory="/d"}', values: 0x20}
+      - {series: 'moldau_disk_total_bytes{job="c",instance="b",directory="/d"}', values: 1000x20}
+      - {series: 'moldau_disk_reserve_bytes{job="c",instance="b",directory="/d"}', values: 10x20}
+      - {series: 'moldau_disk_free_bytes{job="c",instance="b",directory="/d"}', values: 20x20}
+      - {series: 'moldau_disk_deleted_topics_bytes{job="c",instance="b",directory="/d"}', values: 500x20}
     promql_expr_test:
       - {eval_time: 4m, expr: *firing, exp_samples: []}
       - eval_time: 8m

@@ -13,6 +13,7 @@ from compat.tiered import support as tiering
 from compat.transactions.transactional import transactional, values
 from harness import rdkafka, topics
 from harness.acls import acl, add_users, create_acls, log_in
+from harness.admin_port import metrics
 from harness.batches import batch
 from harness.broker import MOLDAU
 from harness.browser import expect
@@ -175,6 +176,8 @@ def test_live_data_gets_the_disk_first(context):
     for topic in "older", "newer":
         write(topic, 100 if topic == "older" else 1)
         moldau(broker, "topic", "delete", topic)
+    gauge = f'moldau_disk_deleted_topics_bytes{{directory="{broker.data}"}}'
+    wait_until(lambda: metrics(broker)[gauge] > 101e6, 10, "the metric")
     disk.fill(100 << 20)
     write("live", 100)
     assert {row["topic"]: row["missing_partitions"] for row in deleted(broker)}["older"] == 1
