@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/newest_records.h"
+#include "formats/serde/schema_name.h"
 
 namespace moldau::cli {
 namespace {
@@ -10,9 +11,9 @@ namespace {
 struct PartSample {
   bool has_plain = false, has_schema_id = false;
 
-  void add(std::optional<Bytes> part) {
-    constexpr size_t kPrefixSize = 5;  // a zero and the id
-    if (part) (part->size() >= kPrefixSize && part->front() == 0 ? has_schema_id : has_plain) = true;
+  void add(const RecordView& record, registry::Part part) {
+    if (!(part == registry::Part::kKey ? record.key : record.value)) return;
+    (registry::read_schema_name(record, part).value_or(std::nullopt) ? has_schema_id : has_plain) = true;
   }
 };
 
@@ -24,8 +25,8 @@ Status pick_topic_schemas(const SchemaEnvironment& environment, client::Cluster&
   if (!schemas.serde->has_registry()) return {};
   PartSample keys, values;
   client::sample_newest_records(cluster, topic, [&](int32_t /*partition*/, const RecordView& record) {
-    keys.add(record.key);
-    values.add(record.value);
+    keys.add(record, registry::Part::kKey);
+    values.add(record, registry::Part::kValue);
   });
   const auto pick = [&](std::string_view part, PartSample sample, registry::SchemaChoice& choice) -> Status {
     if (sample.has_plain && !sample.has_schema_id) return {};

@@ -102,7 +102,8 @@ def test_confluents_serializer_with_the_guid_in_a_header(context):
     message = rdkafka.read(node, "orders", 2)[1]
     read = AvroDeserializer(SchemaRegistryClient({"url": registry.url}))
     assert read(message.value(), SerializationContext("orders", "value", message.headers())) == {"note": "a note"}
-    assert moldau(node, "consume", "orders", "--decode", "--exit").stdout.splitlines() == ['{"note":"a note"}'] * 2
+    moldau(node, "produce", "orders", input=b'{"note":"a note"}\n')
+    assert moldau(node, "consume", "orders", "--decode", "--exit").stdout.splitlines() == ['{"note":"a note"}'] * 3
 
 
 def test_without_the_registry_known_schemas_pass_and_others_wait_in_order(context):
