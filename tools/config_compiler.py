@@ -233,6 +233,13 @@ WITHOUT_EFFECT = """Moldau accepts these keys of Kafka, and ignores them. If you
 and so does `moldau config check`."""
 
 
+def shown_default(folder: pathlib.Path, names: list[str], of_kafka: str) -> str:
+    """`names`: a key, and the broker keys that hold its default."""
+    own = dict(re.findall(r'OwnDefault\{"(.+)", "(.+)"\}', (folder.parent.parent / "src/config/defaults.cc").read_text()))
+    value = next((own[name] for name in names if name in own), None)
+    return f"[{value}](defaults.md); Kafka's is {of_kafka}" if value else shown(of_kafka)
+
+
 def document(folder, effects):
     """docs/reference/configuration.md."""
     out = INTRODUCTION.format(own_keys="\n".join(own_key_rows(folder))).splitlines()
@@ -243,7 +250,7 @@ def document(folder, effects):
             ignored.append(f"`{name}`")
             continue
         how = "no" if effect == "start" else HOW.get(rest[0] if rest else "", "no")
-        out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} | {how} | {cell(texts[name])} |")
+        out.append(f"| {name} | {kind} | {shown_default(folder, [name], default)} | {shown(valid)} | {how} | {cell(texts[name])} |")
     out += ["", "### Keys without effect", "", WITHOUT_EFFECT, "", ", ".join(ignored)]
     for title, file, column in (("Replication throttles (dynamic broker keys)", "broker_quota", None),
                                 ("Topics", "topic", "broker default"), ("Groups", "group", "broker default"),
@@ -255,7 +262,8 @@ def document(folder, effects):
                 "| --- | --- | --- | --- | --- |" + (" --- |" if column else "")]
         for name, kind, default, valid, _, *rest in rows(folder / f"{file}.config"):
             synonyms = rest[0] if rest and rest[0] not in ("-", "internal") else ""
-            out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} |" + (f" {synonyms.replace(',', ', ')} |" if column else "")
+            value = shown_default(folder, [name, *synonyms.split(",")], default)
+            out.append(f"| {name} | {kind} | {value} | {shown(valid)} |" + (f" {synonyms.replace(',', ', ')} |" if column else "")
                        + f" {cell(texts[name])} |")
     return "\n".join(out) + "\n"
 

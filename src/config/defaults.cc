@@ -9,16 +9,17 @@
 namespace moldau::config {
 namespace {
 
+// tools/config_compiler.py reads these lines for the manual.
 constexpr std::array kOwnDefaults{
     OwnDefault{"default.replication.factor", "3"},
-    OwnDefault{kMinIsr, "2"},
+    OwnDefault{"min.insync.replicas", "2"},
     OwnDefault{"log.flush.interval.messages", "1"},
     OwnDefault{"moldau.deleted.topic.retention.ms", "86400000"},
     OwnDefault{"share.auto.offset.reset", "earliest"},
     OwnDefault{"share.isolation.level", "read_committed"},
     OwnDefault{"group.share.delivery.backoff.ms", "1000"},
     OwnDefault{"errors.deadletterqueue.auto.create.topics.enable", "true"},
-    OwnDefault{kDeadLetterCopyKey, "true"},
+    OwnDefault{"errors.deadletterqueue.copy.record.enable", "true"},
 };
 
 bool applies(std::string_view key, const BrokerValues& values) {

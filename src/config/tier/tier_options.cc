@@ -172,7 +172,7 @@ StoreOptions read_store_options(PluginKeys& keys) {
   if (backend == kAivenDirectory) out.bucket.clear();
   if (out.root.empty() == out.bucket.empty()) {
     if (backend.empty())
-      keys.refuse(kBucket, fmt::format("or the directory {} must be set for tiered storage, but not both.",
+      keys.refuse(kBucket, fmt::format("or the directory {} must be set as the store, but not both.",
                                        keys.name(kRoot)));
     else
       keys.refuse(backend == kAivenS3 ? kBucket : kRoot, fmt::format("must be set for {}.", backend));

@@ -164,7 +164,7 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
       {with({{"listeners", "SSL://h:9092,CONTROLLER://h:1"}, {"inter.broker.listener.name", "SSL"}}),
        "no security protocol is given for CONTROLLER"},
       {with({{"listeners", "PLAINTEXT://::1:9092,CONTROLLER://h:1"}}), "an IPv6 address must be in brackets"},
-      {with({{"remote.log.storage.system.enable", "true"}}), "must be set for tiered storage"},
+      {with({{"remote.log.storage.system.enable", "true"}}), "must be set as the store"},
       {with({{"metadata.log.dir", ""}}), "metadata.log.dir is empty"},
       {with({{"listener.name.plaintext.max.connections", "many"}}),
        "listener.name.plaintext.max.connections"},
