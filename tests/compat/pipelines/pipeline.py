@@ -13,14 +13,16 @@ from harness.coordinators import coordinator
 from harness.half_dead import wait_until_out
 from harness.pauses import paused_repeatedly
 from harness.processes import Process, run
+from harness.topics import knows
 from harness.waiting import wait_until
 from kafka import kafka
 from user_cache import install_once
 
 MARKS = [pytest.mark.full, pytest.mark.pipeline, pytest.mark.timeout(1200)]  # the first run also installs
-PROPERTIES = {"offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6",
+PROPERTIES = {"auto.create.topics.enable": "false", "offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6",
               "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
 PATIENCE_S = 180
+WHILE_DELETED = ("UNKNOWN_TOPIC_OR_PART", "UNKNOWN_TOPIC_ID", "_UNKNOWN_PARTITION", "_UNKNOWN_TOPIC")
 
 
 class Application:
@@ -105,7 +107,7 @@ class Reader:
         for message in self._consumer.consume(10_000, 0.2):
             if not message.error():
                 self.records.append(Record(message.topic(), message.partition(), message.offset(), message.key(), message.value()))
-            else:
+            elif message.error().name() not in WHILE_DELETED:
                 assert message.error().name() == "_PARTITION_EOF", message.error()
                 self._unfinished.discard((message.topic(), message.partition()))
         return len(self.records)
@@ -162,6 +164,16 @@ def slow_down_and_recover(cluster, topic, progress):
         moldau(cluster, "elect", "preferred", topic, check=False)
         return any(partition["leader_id"] == slow for partition in cluster.partitions(topic).values())
     wait_until(leads_again, PATIENCE_S, f"broker {slow} to lead again")
+    wait_until_whole(cluster)
+    progress()
+
+
+def delete_and_undelete(cluster, topic, source, steps, progress):
+    """The application's output topic is gone while the Steady `source` makes `steps` steps."""
+    moldau(cluster, "topic", "delete", topic)
+    until = source.count + steps
+    wait_until(lambda: source.count >= until and not any(knows(broker, topic) for broker in cluster.brokers.values()), PATIENCE_S, "the deletion")
+    moldau(cluster, "topic", "undelete", topic)
     wait_until_whole(cluster)
     progress()
 

@@ -2,7 +2,7 @@
 import json
 
 from clients.debezium import Database, Worker
-from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, kill_and_restart, slow_down_and_recover
+from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, delete_and_undelete, kill_and_restart, slow_down_and_recover
 from compat.recovery.undoing import Store, destroy_after_a_point
 from harness.cluster import Cluster
 from harness.topics import knows
@@ -69,6 +69,7 @@ def test_debezium_on_connect_survives_kills(context):
 
     progress()
     slow_down_and_recover(cluster, TOPIC, progress)
+    delete_and_undelete(cluster, TOPIC, changes, 30, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     (task,) = workers[0].status()["tasks"]

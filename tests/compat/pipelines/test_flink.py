@@ -7,7 +7,7 @@ import pytest
 
 from clients import clients
 from compat.pipelines.pipeline import (MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key,
-                                       kill_and_restart, slow_down_and_recover, wait_for_offsets)
+                                       delete_and_undelete, kill_and_restart, slow_down_and_recover, wait_for_offsets)
 from compat.recovery.undoing import Store
 from harness import topics
 from harness.cluster import kill_together
@@ -75,6 +75,7 @@ def test_flink_with_avro_survives_kills(context, naming):
     start_flink(2)
     progress()
     slow_down_and_recover(cluster, "totals", progress)
+    delete_and_undelete(cluster, "totals", feed, 600, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     kill_and_restart(cluster, registry_leader(), progress)

@@ -3,7 +3,7 @@ import pytest
 
 from clients import clients
 from compat.pipelines.pipeline import (MARKS, PATIENCE_S, PROPERTIES, Application, Feed, Reader, assert_same_by_key,
-                                       kill_and_restart, slow_down_and_recover, wait_for_offsets)
+                                       delete_and_undelete, kill_and_restart, slow_down_and_recover, wait_for_offsets)
 from compat.recovery.undoing import Store, destroy_after_a_point
 from compat.transactions.transactional import values
 from harness import rdkafka
@@ -24,7 +24,7 @@ def secured_cluster(context):
     """Returns the cluster, and Spring's properties for its listener SAFE. Only the test's own clients and the nodes use PLAINTEXT."""
     authority = Authority(context.folder / "ca")
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={
-        **PROPERTIES, **authority.issue("server").key_store(), "auto.create.topics.enable": "false",
+        **PROPERTIES, **authority.issue("server").key_store(),
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SAFE:SASL_SSL",
         "sasl.enabled.mechanisms": "SCRAM-SHA-512", "listener.name.safe.scram-sha-512.sasl.jaas.config": f"{SCRAM};",
         "group.consumer.session.timeout.ms": SESSION_MS, "group.consumer.min.session.timeout.ms": SESSION_MS})
@@ -65,6 +65,7 @@ def test_spring_with_tls_and_scram_survives_kills(context, protocol):
 
     progress()
     slow_down_and_recover(cluster, "invoices", progress)
+    delete_and_undelete(cluster, "invoices", orders, 60, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     spring.process.kill9()
