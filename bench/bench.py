@@ -2,7 +2,7 @@
 """Moldau side by side with Apache Kafka 4.4.0 and with the floor: the table of docs/reference/performance.md.
 
   ./dev bench                     the default set, median of 3: within 20 minutes on 2 cores
-  ./dev bench --headline          the README's figures and the main targets, beside a warm Kafka: about an hour
+  ./dev bench --headline          the README's figures and the main targets, beside a warm Kafka: about two hours
   ./dev bench --synced            all figures of synced writes, one run each: 15 to 20 minutes
   ./dev bench --all               every figure, median of 5: hours
   ./dev bench produce             one figure or group, median of 5
@@ -35,6 +35,7 @@ import figures_acls
 import figures_app
 import figures_backlog
 import figures_cluster
+import figures_commands
 import figures_console
 import figures_coordinators
 import figures_counts
@@ -63,7 +64,7 @@ import figures_tier
 import figures_tls
 import jit
 import summary_plot
-from subjects import ROOT, measured_program
+from subjects import ROOT, SYNCED_KAFKA, measured_program
 
 FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURES, *figures_synced.FIGURES, *figures_counts.FIGURES,
            *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES, *figures_degraded.FIGURES,
@@ -72,13 +73,12 @@ FIGURES = [*figures.FIGURES, *figures_backlog.FIGURES, *figures_perf_test.FIGURE
            *figures_console.FIGURES, *figures_groups.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES,
            *figures_scale.FIGURES, *figures_operations.FIGURES, *figures_synced_operations.FIGURES, *figures_throughput.FIGURES,
            *figures_mirror.FIGURES, *figures_recovery.FIGURES, *figures_test_run.FIGURES, *figures_registry.FIGURES,
-           *figures_validation.FIGURES]
+           *figures_validation.FIGURES, *figures_commands.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
-HEADLINE_SET = ["first", "sustained", "backlog", "perf-steady", "synced", "cluster-slow-sync-100", "app", "cluster-app", "small-heap",
-                "cluster-secured", "throughput"]
+HEADLINE_SET = ["first", "backlog", "perf-steady", "node-synced", "cluster-synced", "app", "cluster-app", "small-heap", "cluster-secured", "throughput"]
 SYNCED_SET = ["node-synced", "cluster-synced", "cluster-slow-sync", "cloud-volume", "synced-librdkafka", "synced-operations", "synced-waits",
               "synced-catch-up"]
-DEFAULT_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "producers", "synced", "cluster-synced-100", "app", "cluster-app", "run",
+DEFAULT_SET = ["first", "produce", "fetch", "open-cpu", "perf-test", "producers", "node-synced-100", "cluster-synced-100", "app", "cluster-app", "run",
                "small", "counts", "app-java", "cluster-app-java", "beside-idle", "leader-kill", "leader-kill-controller"]
 # The default set measures these groups without Apache Kafka: its starts, warm-ups and session timeouts would add six minutes.
 DEFAULT_WITHOUT_KAFKA = {"cluster-synced", "leader-kill", "leader-kill-controller"}
@@ -94,6 +94,7 @@ def parse():
     p.add_argument("--secs", type=float, help="seconds of one run (10; in the default set 5)")
     p.add_argument("--warmup", type=float, help="the longest warm-up of Apache Kafka, in seconds (30; in the default set 20)")
     p.add_argument("--kafka", choices=["4.4.0", "none"], default="4.4.0")
+    p.add_argument("--synced-kafka", action="store_true", help="also Kafka with flush.messages=1, in the figures of writes; --headline and --synced imply it")
     p.add_argument("--moldau", choices=["build", "none"], default="build", help="none: only the others, to look at the machine")
     p.add_argument("--json", metavar="FILE", help="append the result as one line of JSON")
     p.add_argument("--save", metavar="FOLDER", type=pathlib.Path, help="write results.json, results.md and plot.svg after each figure")
@@ -108,6 +109,7 @@ def parse():
     choices = options.all + options.headline + options.synced + bool(options.names)
     if choices > 1:
         p.error("give only one of names, --headline, --synced and --all")
+    options.synced_kafka |= options.headline or options.synced
     options.default_set = choices == 0
     options.names = options.names or (NAMES if options.all else HEADLINE_SET if options.headline else SYNCED_SET if options.synced else DEFAULT_SET)
     defaults = (3, 20, 200) if options.headline else (1, 6, 10) if options.synced else (3, 5, 20) if options.default_set else (5, 10, 30)
@@ -171,12 +173,12 @@ def shown(value):
     return "" if value is None else f"{value:.3g}" if value < 100 else f"{value:.0f}"
 
 def table(rows, by_name):
-    lines = ["| figure | Moldau | Apache Kafka 4.4.0 | floor | Moldau : Kafka | target | Moldau : floor | met |",
-             "| --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |"]
+    lines = ["| figure | Moldau | Apache Kafka 4.4.0 | the same with syncs | floor | Moldau : Kafka | target | Moldau : floor | met |",
+             "| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |"]
     for row in rows:
         figure = by_name[row["figure"]]
         cells = [f"{figure.title}, {figure.unit}"]
-        for subject in ("moldau", "kafka", "floor"):
+        for subject in ("moldau", "kafka", SYNCED_KAFKA, "floor"):
             low_high = row["spread"].get(subject)
             spread = f" ({shown(low_high[0])}–{shown(low_high[1])})" if low_high and low_high[0] != low_high[1] else ""
             cells.append(shown(row["median"].get(subject)) + spread)

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 
 import jit
-from subjects import PARTITIONS, PROGRAMS, OtherLoad, call, new_broker, new_subject
+from subjects import PARTITIONS, PROGRAMS, SYNCED_KAFKA, SYNCS, UNSYNCED_NODE, OtherLoad, call, new_broker, new_subject
 from harness import released
 from harness.batches import batch
 from harness.client import Closed
@@ -40,6 +40,10 @@ class Setting:
 
     def brokers(self):
         return [s for s in self.subjects if s != "floor"]
+
+    def columns(self, broker: str) -> dict[str, dict[str, str]]:
+        """The columns that this broker fills, each with the configuration of its topics."""
+        return {broker: {}} | ({SYNCED_KAFKA: SYNCS} if broker == "kafka" and vars(self.options)["synced_kafka"] else {})
 
 
 @dataclasses.dataclass
@@ -121,7 +125,7 @@ def resources():
 
 
 @contextlib.contextmanager
-def single_nodes(setting, names):
+def single_nodes(setting, names, moldau_properties=None):
     """A running subject for each name. Kafka's node serves consecutive figures, which only makes its JVM warmer."""
     properties = {"group.initial.rebalance.delay.ms": "0"}
     with contextlib.ExitStack() as stack:
@@ -132,7 +136,7 @@ def single_nodes(setting, names):
                     _shared_kafka.append(new_subject(name, setting.folder.with_name("shared-kafka"), properties | deletes_soon).start())
                 stack.callback(_shared_kafka[0].drop_topic)
                 return _shared_kafka[0]
-            subject = new_subject(name, setting.folder / name, properties)
+            subject = new_subject(name, setting.folder / name, properties | (moldau_properties or {}))
             stack.callback(subject.stop)
             if name == "moldau":
                 subject.broker.formatted = False  # so that it chooses the newest feature levels
@@ -148,11 +152,11 @@ def stop_shared_kafka():
 
 
 def _alternating(setting, load, values):
-    """Starts all, warms Kafka, then runs them in turn. `values(result, cpu)` gives a run's values."""
+    """Starts all, warms Kafka, then runs them in turn. None syncs. `values(result, cpu)` gives a run's values."""
     secs = max(setting.options.secs, load.least_secs)
     names = setting.brokers() if load.topic and load.topic != ROLLING else setting.subjects  # the floor knows no configs
     out = {name: [] for name in names}
-    with single_nodes(setting, names) as subjects:
+    with single_nodes(setting, names, UNSYNCED_NODE) as subjects:
         for subject in subjects:
             jit.warm(setting, subject, lambda slice_secs: _measured(subject, load, slice_secs))
         for _ in range(setting.options.runs):
@@ -282,7 +286,7 @@ def _idle_memory(setting):
 
 
 def _recompression(codec):
-    return Figure(f"recompress-{codec}", f"produce uncompressed text into compression.type={codec}, 4 × 8 in flight, 16 × 1 KiB: CPU", "s/GB",
+    return Figure(f"recompress-{codec}", f"no syncs: produce uncompressed text into compression.type={codec}, 4 × 8 in flight, 16 × 1 KiB: CPU", "s/GB",
                   _cpu_per(Load([*LARGE, "--text", 1], gigabytes, topic={"compression.type": codec})), share_of_kafka=0.7, shares_kafka=True)
 
 
@@ -291,16 +295,16 @@ FIGURES = [
     Figure("first-released", f"the same for the last release, {released.COMMIT}", "ms", _first_produce.of("released"), group="first"),
     Figure("first-ratio", "the same for this build", "times the last release", _first_produce.of("ratio"), at_most=1, group="first"),
     Figure("memory", "resident memory, idle", "MB", _idle_memory, at_most=20),
-    Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)),
+    Figure("produce", "no syncs: produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)),
            share_of_kafka=1 / 4, shares_kafka=True),
-    Figure("sustained", "produce 100 MB/s for 40 s, segments of 256 MiB: CPU", "s/GB", _sustained.of("cpu"), floors=1.25, shares_kafka=True),
+    Figure("sustained", "no syncs: produce 100 MB/s for 40 s, segments of 256 MiB: CPU", "s/GB", _sustained.of("cpu"), floors=1.25, shares_kafka=True),
     Figure("sustained-tail", "the same: p99.9", "ms", _sustained.of("p999_ms"), at_most=57, group="sustained", shares_kafka=True),
-    Figure("small", "produce, 8 × 16 in flight, one record of 100 bytes: CPU", "s/million", _cpu_per(Load(SMALL, millions)),
+    Figure("small", "no syncs: produce, 8 × 16 in flight, one record of 100 bytes: CPU", "s/million", _cpu_per(Load(SMALL, millions)),
            share_of_kafka=1 / 12, floors=2, shares_kafka=True),
     Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _fetch.of("cpu"), share_of_kafka=0.65, floors=1.25, shares_kafka=True),
     Figure("fetch-rate", "the same: throughput", "MB/s", _fetch.of("rate"), above_kafka=1, group="fetch", shares_kafka=True),
-    Figure("open", "open loop, 2,000 requests/s of 1 KiB, acks=-1: p99.9", "ms", _open_loop.of("p999_ms"), share_of_kafka=0.6, shares_kafka=True),
-    Figure("open-cpu", "open loop, 2,000 requests/s of 1 KiB, acks=-1: CPU", "s/million", _open_loop.of("cpu"),
+    Figure("open", "no syncs: open loop, 2,000 requests/s of 1 KiB, acks=-1: p99.9", "ms", _open_loop.of("p999_ms"), share_of_kafka=0.6, shares_kafka=True),
+    Figure("open-cpu", "no syncs: open loop, 2,000 requests/s of 1 KiB, acks=-1: CPU", "s/million", _open_loop.of("cpu"),
            share_of_kafka=1 / 3, floors=1.25, shares_kafka=True),
     Figure("open-p99", "the same: p99", "ms", _open_loop.of("p99_ms"), group="open-cpu", shares_kafka=True),
     *(_recompression(codec) for codec in ("gzip", "snappy", "lz4", "zstd")),

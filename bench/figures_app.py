@@ -70,9 +70,11 @@ def measure_clients(setting: Setting, nodes: int) -> None:
         subject = new_subject(name, setting.folder / name) if nodes == 1 else ClusterSubject(name, setting.folder / name)
         try:
             subject.start()
-            subject.create(TOPIC, PARTITIONS)
-            for client in clients:
-                results[nodes, client][name], _ = with_cpu(subject.cpu_seconds, functools.partial(run_load, setting, subject, nodes, client))
+            for column, configs in setting.columns(name).items():
+                subject.create(column, PARTITIONS, configs=configs)
+                for client in clients:
+                    load = functools.partial(run_load, setting, subject, nodes, client, column)
+                    results[nodes, client][column], _ = with_cpu(subject.cpu_seconds, load)
         finally:
             subject.stop()
 
@@ -83,18 +85,24 @@ def measure(nodes: int, client: Client, key: str, setting: Setting) -> dict[str,
     return {name: [run[key] for run in runs] for name, runs in results[nodes, client].items()}
 
 
-def run_alone(setting: Setting, subject: Any) -> list[dict[str, float]]:
+def run_alone(setting: Setting, subject: Any, columns: dict[str, dict[str, str]]) -> Runs:
+    runs = {}
     try:
         subject.start()
-        subject.create(TOPIC, PARTITIONS)
-        return run_load(setting, subject, len(subject.brokers), LIBRDKAFKA)
+        for column, configs in columns.items():
+            subject.create(column, PARTITIONS, configs=configs)
+            runs[column] = run_load(setting, subject, len(subject.brokers), LIBRDKAFKA, column)
+        return runs
     finally:
         subject.stop()
 
 
 @SharedRuns
 def secured(setting: Setting) -> Runs:
-    return {name: run_alone(setting, SecuredCluster(name, setting.folder / name)) for name in setting.brokers()}
+    runs: Runs = {}
+    for name in setting.brokers():
+        runs |= run_alone(setting, SecuredCluster(name, setting.folder / name), setting.columns(name))
+    return runs
 
 
 @SharedRuns
@@ -103,14 +111,14 @@ def small_heap(setting: Setting) -> Runs:
         return {}
     subject = new_subject("kafka", setting.folder, {"log.cleaner.dedupe.buffer.size": str(2 << 20)})  # the default takes 128 MiB
     subject.broker.heap = SMALL_HEAP
-    return {"kafka": run_alone(setting, subject)}
+    return run_alone(setting, subject, {"kafka": {}})
 
 
 def figures_of(nodes: int, client: Client) -> Iterator[Figure]:
     name = figure_name(nodes, client)
     where = "one node" if nodes == 1 else "three nodes, RF 3"
     yield Figure(name, f"{where}: 100 partitions, 5,000 keyed records/s, two consumers, {client.title}: CPU", "µs/record",
-                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.2 if nodes == 1 else 0.33)
+                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.22 if nodes == 1 else 0.45)
     yield Figure(f"{name}-p99", "the same: produce to consume, p99", "ms", functools.partial(measure, nodes, client, "p99"), group=name)
     yield Figure(f"{name}-memory", "the same: resident memory of the largest node", "MB", functools.partial(measure, nodes, client, "memory"),
                  at_most=60, group=name)
@@ -120,5 +128,6 @@ FIGURES = [
     *(figure for nodes in (1, NODES) for client in CLIENTS for figure in figures_of(nodes, client)),
     Figure("small-heap", f"the load of `app`, Kafka with a heap of {SMALL_HEAP}: resident memory", "MB", small_heap.of("memory")),
     Figure("small-heap-p99", "the same: produce to consume, p99", "ms", small_heap.of("p99"), group="small-heap"),
-    Figure("cluster-secured", "the load of `cluster-app` with TLS, SCRAM, ACLs and zstd: CPU", "µs/record", secured.of("cpu"), share_of_kafka=0.35),
+    Figure("cluster-secured", "the load of `cluster-app` with TLS, SCRAM, ACLs and zstd: CPU", "µs/record", secured.of("cpu"), share_of_kafka=0.5),
+    Figure("cluster-secured-p99", "the same: produce to consume, p99", "ms", secured.of("p99"), group="cluster-secured"),
 ]

@@ -1,4 +1,4 @@
-"""Moldau with flush.messages=1 and acks=all, beside a Kafka that does not sync and one that does.
+"""The highest rates of writes with acks=all, which depend on the disk, beside a Kafka that does not sync and one that does.
 
 Only one system runs at a time. It is started once, for all loads that the selected figures need of it."""
 import dataclasses
@@ -18,13 +18,11 @@ from figures import Figure, Load, Runs, Setting, SharedRuns, loadgen, millions, 
 from figures_cluster import NODES, ClusterSubject
 from harness import rdkafka
 from slow_disks import CLOUD_VOLUME, SLOW, Disk
-from subjects import new_subject
+from subjects import SYNCED_KAFKA, SYNCS, UNSYNCED_NODE, new_subject
 
 Configs = dict[str, str]
 Values = dict[str, float]
 Measurement = Callable[[Setting, Any, Configs], list[Values]]  # of a running subject, on topics with these configs
-SYNCS = {"flush.messages": "1"}
-NO_SYNCS = {"flush.messages": str(2**63 - 1)}  # Kafka's default
 RECORD_BYTES = 1024
 
 
@@ -128,7 +126,7 @@ class System(NamedTuple):
 class Case(NamedTuple):
     system: System
     load: Measurement
-    syncs: bool
+    column: str
 
 
 results: dict[Case, list[Values]] = {}
@@ -141,16 +139,17 @@ class Columns:
     key: str
 
     def __call__(self, setting: Setting) -> dict[str, list[float]]:
-        cases = [case for case in self.cases if case.system.name in setting.subjects]
+        cases = [case for case in self.cases if case.system.name in setting.subjects and case.column in setting.columns(case.system.name)]
         for case in cases:
             if case not in results:
                 measure_system(setting, case.system)
-        return {case.system.name: [run[self.key] for run in results[case]] for case in cases}
+        return {case.column: [run[self.key] for run in results[case]] for case in cases}
 
 
 def measure_system(setting: Setting, system: System) -> None:
+    columns = setting.columns(system.name)
     wanted = {case: figure.name for figure in setting.selected if isinstance(figure.measure, Columns)
-              for case in figure.measure.cases if case.system == system}
+              for case in figure.measure.cases if case.system == system and case.column in columns}
     results.update({case: [] for case in wanted})  # a failed measurement is not repeated
     folder = setting.folder / system.name
     subject = system.subject(folder)
@@ -158,25 +157,26 @@ def measure_system(setting: Setting, system: System) -> None:
         subject.start()
         for case, name in wanted.items():
             named = dataclasses.replace(setting, folder=folder / name)  # the note on a warm-up has the folder's name
-            named.folder.mkdir()
-            results[case] = case.load(named, subject, SYNCS if case.syncs else NO_SYNCS)
+            named.folder.mkdir(exist_ok=True)
+            results[case] = case.load(named, subject, columns[case.column])
     finally:
         subject.stop()
         shutil.rmtree(folder)
 
 
 def alone(nodes: int, load: Measurement, key: str, disk: Disk | None = None) -> Columns:
-    return Columns([Case(System("moldau", nodes, disk), load, True)], key)
+    return Columns([Case(System("moldau", nodes, disk), load, "moldau")], key)
 
 
-def beside_kafka(nodes: int, load: Measurement, key: str, disk: Disk | None = None, kafka_syncs: bool = False) -> Columns:
+def beside_kafka(nodes: int, load: Measurement, key: str, disk: Disk | None = None) -> Columns:
     """Only Moldau has the `disk`."""
-    return Columns([*alone(nodes, load, key, disk).cases, Case(System("kafka", nodes), load, kafka_syncs)], key)
+    kafka = [Case(System("kafka", nodes), load, column) for column in (["kafka"] if disk else ["kafka", SYNCED_KAFKA])]
+    return Columns([*alone(nodes, load, key, disk).cases, *kafka], key)
 
 
 @SharedRuns
 def unsynced(setting: Setting) -> Runs:
-    with single_nodes(setting, setting.brokers()) as subjects:
+    with single_nodes(setting, setting.brokers(), UNSYNCED_NODE) as subjects:
         return {subject.name: highest_rate(PRODUCERS, setting, subject, {}) for subject in subjects}
 
 
@@ -196,25 +196,15 @@ LIBRDKAFKA_SETTINGS: dict[str, dict[str, int]] = {
 }
 
 
-def on_own_disk(group: str, nodes: int, twelve_times: float, hundred_times: float, app_share: float, app_p99_ms: float | None) -> Iterator[Figure]:
-    """The last four are the targets. `app` comes last, when Kafka is warmest."""
+def on_own_disk(group: str, nodes: int, twelve_times: float, hundred_times: float) -> Iterator[Figure]:
+    """The last two are the targets."""
     where = "one node" if nodes == 1 else "three nodes, RF 3"
-
-    def pair(name: str, load: Measurement, what: str, unit: str, key: str, **target: Any) -> Iterator[Figure]:
-        yield Figure(f"{group}-{name}", f"{where}, only Moldau syncs: {TITLES[load]}: {what}", unit, beside_kafka(nodes, load, key), group=group,
-                     **target)
-        headline = (nodes, load) == (1, hundred)
-        yield Figure("synced" if headline else f"{group}-{name}-both", f"{where}, both sync: {TITLES[load]}: {what}", unit,
-                     beside_kafka(nodes, load, key, kafka_syncs=True), group=group, above_kafka=8 if headline else None)
-    yield from pair("12", twelve, "throughput", "MB/s", "MB/s", above_kafka=twelve_times)
-    yield from pair("100", hundred, "throughput", "requests/s", "requests/s", above_kafka=hundred_times)
-    yield from pair("bulk", bulk, "throughput", "MB/s", "MB/s")
+    for name, load, unit, times in (("12", twelve, "MB/s", twelve_times), ("100", hundred, "requests/s", hundred_times), ("bulk", bulk, "MB/s", 1)):
+        yield Figure(f"{group}-{name}", f"{where}: {TITLES[load]}: throughput", unit, beside_kafka(nodes, load, unit), group=group, above_kafka=times)
     yield Figure(f"{group}-bulk-device", "the device's sequential writes, before each of Moldau's runs", "MB/s", alone(nodes, bulk, "device"),
                  group=group)
     yield Figure(f"{group}-bulk-share", "what Moldau's replicas store together", "of the device's rate", alone(nodes, bulk, "share"), at_least=0.9,
                  group=group)
-    yield from pair("app", app, "CPU", "µs/record", "cpu", share_of_kafka=app_share)
-    yield from pair("app-p99", app, "produce to consume, p99", "ms", "p99", at_most=app_p99_ms)
 
 
 def on_slow_disks() -> Iterator[Figure]:
@@ -235,10 +225,10 @@ def on_slow_disks() -> Iterator[Figure]:
 
 
 FIGURES = [
-    Figure("producers", "64 producers on 64 partitions, one record of 1 KiB in flight each: CPU", "µs/request", unsynced.of("cpu"),
+    Figure("producers", "no syncs: 64 producers on 64 partitions, one record of 1 KiB in flight each: CPU", "µs/request", unsynced.of("cpu"),
            share_of_kafka=0.25, shares_kafka=True),
     Figure("producers-rate", "the same: throughput", "requests/s", unsynced.of("requests/s"), group="producers", shares_kafka=True),
-    *on_own_disk("node-synced", 1, twelve_times=1.2, hundred_times=2, app_share=0.22, app_p99_ms=None),
-    *on_own_disk("cluster-synced", NODES, twelve_times=2.5, hundred_times=2, app_share=0.45, app_p99_ms=30),
+    *on_own_disk("node-synced", 1, twelve_times=1.2, hundred_times=2),
+    *on_own_disk("cluster-synced", NODES, twelve_times=2.5, hundred_times=2),
     *on_slow_disks(),
 ]

@@ -12,11 +12,12 @@ from typing import Any
 from figures import Figure, Runs, Setting, SharedRuns, loadgen
 from figures_cluster import NODES, PRODUCE
 from figures_operations import PER_TOPIC, WITHIN_SECS, LargeCluster, is_in_sync
-from figures_synced import NO_SYNCS, SYNCS, Configs, System, Values
+from figures_synced import Configs, System, Values
 from harness.batches import batch
 from harness.client import Closed, Connection, call
 from harness.waiting import wait_until
 from slow_disks import SLOW, VERY_SLOW, Disk
+from subjects import NO_SYNCS, SYNCS
 
 LARGE = 10_000  # partitions
 LOADED = 3000

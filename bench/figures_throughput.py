@@ -5,7 +5,7 @@ import functools
 from typing import Any
 
 import jit
-from figures import Figure, Runs, Setting, SharedRuns, loadgen
+from figures import Figure, Runs, Setting, SharedRuns, loadgen, notes
 from figures_cluster import ClusterSubject
 
 PARTITIONS = 12
@@ -16,26 +16,35 @@ SATURATING = [*PRODUCE, "--depth", 5]  # Kafka's default max.in.flight.requests.
 STEADY = [*PRODUCE, "--depth", 1000, "--rate", LATENCY_RATE / BATCH_RECORDS]
 
 
-def load(subject: Any, arguments: list[object], secs: float) -> dict[str, float]:
-    result: dict[str, float] = loadgen(subject.port, subject.fresh_topic(PARTITIONS, leader=None), arguments, secs)
+def load(subject: Any, configs: dict[str, str], arguments: list[object], secs: float) -> dict[str, float]:
+    result: dict[str, float] = loadgen(subject.port, subject.fresh_topic(PARTITIONS, leader=None, configs=configs), arguments, secs)
     return result
 
 
-def warm_with_both_loads(subject: Any, secs: float) -> None:
+def warm_with_both_loads(subject: Any, configs: dict[str, str], secs: float) -> None:
     for arguments in (SATURATING, STEADY):
-        load(subject, arguments, secs / 2)
+        load(subject, configs, arguments, secs / 2)
+
+
+def run_loads(setting: Setting, subject: Any, column: str, configs: dict[str, str]) -> list[dict[str, float]]:
+    options = vars(setting.options)
+    jit.warm(setting, subject, functools.partial(warm_with_both_loads, subject, configs))
+    rates = [load(subject, configs, SATURATING, options["secs"])["consumed_per_s"] for _ in range(options["runs"])]
+    runs = [load(subject, configs, STEADY, options["secs"]) | {"rate": rate * BATCH_RECORDS} for rate in rates]
+    if any(run["consumed_per_s"] * BATCH_RECORDS < 0.98 * LATENCY_RATE for run in runs):
+        notes.append(f"throughput, {column}: it does not sustain {LATENCY_RATE:,} records/s, so it has no latencies.")
+        return [{"rate": run["rate"]} for run in runs]
+    return runs
 
 
 @SharedRuns
 def measure(setting: Setting) -> Runs:
-    options, runs = vars(setting.options), {}
+    runs = {}
     for name in setting.brokers():
         subject = ClusterSubject(name, setting.folder / name)
         try:
-            jit.warm(setting, subject.start(), functools.partial(warm_with_both_loads, subject))
-            rates = [load(subject, SATURATING, options["secs"])["consumed_per_s"] for _ in range(options["runs"])]
-            runs[name] = [load(subject, STEADY, options["secs"]) | {"rate": rate * BATCH_RECORDS} for rate in rates]
-            assert all(run["consumed_per_s"] * BATCH_RECORDS > 0.98 * LATENCY_RATE for run in runs[name]), f"{name} does not sustain the rate"
+            subject.start()
+            runs |= {column: run_loads(setting, subject, column, configs) for column, configs in setting.columns(name).items()}
         finally:
             subject.stop()
     return runs

@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Callable, Iterator
 from typing import Self
 
-from subjects import PROGRAMS, ROOT, new_subject
+from subjects import PROGRAMS, ROOT, UNSYNCED_NODE, new_subject
 from harness.admin_port import metrics
 
 PROGRAM = ROOT / "build" / "moldau"  # a preloaded library cannot see the packaged program's allocator
@@ -41,7 +41,7 @@ class MeteredNode:
     """A context manager. The node runs from its entry to its exit."""
 
     def __init__(self, folder: pathlib.Path, lanes: int) -> None:
-        self.subject = new_subject("moldau", folder, {"moldau.lanes": str(lanes)})
+        self.subject = new_subject("moldau", folder, {"moldau.lanes": str(lanes), **UNSYNCED_NODE})
         self._file = folder.resolve() / "call-counts"
         self._file.write_bytes(bytes(CALL_COUNTS.size))
         self._wake_ups: dict[pathlib.Path, int] = {}  # of each thread when it was last seen, as idle ones end

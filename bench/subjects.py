@@ -19,7 +19,11 @@ kafka.as_shipped = True
 PROGRAMS = ROOT / "build" / "release" / "bench"
 PARTITIONS = 4
 # Deleted topics' files go at once: the next run must not write beside their removal.
-PROPERTIES = {"log.segment.delete.delay.ms": "100", "moldau.defaults": "kafka"}  # a figure with syncs sets them on its topic
+PROPERTIES = {"log.segment.delete.delay.ms": "100", "moldau.deleted.topic.retention.ms": "0"}
+SYNCS = {"flush.messages": "1"}  # of a topic; Moldau's default
+NO_SYNCS = {"flush.messages": str(2**63 - 1)}  # Kafka's default
+UNSYNCED_NODE = {"log.flush.interval.messages": NO_SYNCS["flush.messages"]}
+SYNCED_KAFKA = "synced-kafka"  # a column of the results
 
 
 def measured_program():

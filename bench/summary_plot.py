@@ -13,19 +13,19 @@ PANELS = {  # by figure: the title, and which values are better
     "app": ("CPU for an application's load", "lower"),
     "app-memory": ("Memory under that load; Kafka has a 1 GiB heap", "lower"),
     "cluster-app": ("CPU for that load on three nodes", "lower"),
+    "cluster-secured": ("The same with TLS, SCRAM, ACLs and zstd", "lower"),
+    "throughput": ("The highest rate on three nodes", "higher"),
     "first": ("Empty directory to the first record", "lower"),
-    "synced": ("100 producers, every record synced", "higher"),
-    "perf-steady": ("CPU under Kafka's perf tools", "lower"),
-    "fetch-recent": ("CPU for reading recent writes", "lower"),
+    "node-synced-12": ("Bulk writes to one node", "higher"),
     "fetch-once": ("CPU for the first read of a backlog", "lower"),
 }
-SUBJECTS = {"moldau": "Moldau", "kafka": "Kafka 4.4"}
-COLUMNS, PANEL_WIDTH, PANEL_HEIGHT, MARGIN = 2, 410, 104, 20
-LABEL_WIDTH, BAR_WIDTH = 72, 250
+SUBJECTS = {"moldau": "Moldau", "kafka": "Kafka 4.4", "synced-kafka": "Kafka with syncs"}
+COLUMNS, PANEL_WIDTH, PANEL_HEIGHT, MARGIN = 2, 410, 126, 20
+LABEL_WIDTH, BAR_WIDTH = 112, 220
 # With a background of its own, the plot is legible even on a page whose theme differs from the browser's.
 STYLE = """
 text { font: 13px system-ui, sans-serif; fill: #1f2328 } .title { font-weight: 600 } .note { font-size: 12px; fill: #59636e }
-.page { fill: #fff } .moldau { fill: #0072b2 } .kafka { fill: #8c959f }
+.page { fill: #fff } .moldau { fill: #0072b2 } .kafka, .synced-kafka { fill: #8c959f }
 @media (prefers-color-scheme: dark) { text { fill: #f0f6fc } .note { fill: #9198a1 } .page { fill: #0d1117 } .moldau { fill: #56b4e9 } }
 """
 

@@ -10,7 +10,7 @@ from figures import loadgen
 from figures_backlog import age
 from figures_coordinators import commit_for, prepare_transactions, producers_of
 from secured_cluster import SecuredCluster
-from subjects import new_subject
+from subjects import NO_SYNCS, new_subject
 
 APPLICATION_S = 5
 SINGLE = ["--conns", 16, "--depth", 1, "--batch-records", 1, "--requests", 10_000]
@@ -18,7 +18,7 @@ PIPELINED = ["--conns", 8, "--depth", 16, "--batch-records", 1, "--record-bytes"
 BULK = ["--conns", 4, "--requests", 5000]
 FETCH = ["--mode", "fetch", "--conns", 4, "--requests", 2000]
 LARGE_BATCHES = ["--conns", 4, "--batch-records", 256, "--requests", 500]
-LOADS = [("plain", SINGLE), ("plain", PIPELINED), ("plain", BULK), ("plain", LARGE_BATCHES), ("plain", FETCH), ("synced", SINGLE)]
+LOADS = [*((topic, load) for topic in ("plain", "synced") for load in (SINGLE, PIPELINED, BULK, LARGE_BATCHES)), ("plain", FETCH)]
 
 
 def train(subject: Any, clients: list[dict[str, str]], **placement: int) -> None:
@@ -29,8 +29,8 @@ def train(subject: Any, clients: list[dict[str, str]], **placement: int) -> None
             with Application(LIBRDKAFKA, subject.bootstrap, "app", 5000, 2, settings=settings) as application:
                 time.sleep(APPLICATION_S)
                 application.finish()
-        subject.create("plain", 16, configs={"segment.bytes": str(16 << 20)}, **placement)
-        subject.create("synced", 16, configs={"flush.messages": "1"}, **placement)
+        subject.create("plain", 16, configs={"segment.bytes": str(16 << 20), **NO_SYNCS}, **placement)
+        subject.create("synced", 16, **placement)
         for topic, arguments in LOADS:
             loadgen(subject.port, topic, arguments, secs=10, warmup=0)
         age(subject, "plain")
