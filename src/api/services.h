@@ -53,7 +53,6 @@ struct NodeIdentity {
 
 struct FetchLimits {
   int32_t max_bytes = 57671680;  // fetch.max.bytes
-  size_t session_slots = 1000;   // max.incremental.fetch.session.cache.slots, over all lanes
   bool by_rack = false;          // replica.selector.class: consumers are sent to a follower in their rack
   // Limits the segment files that responses keep open. Null: no limit.
   std::shared_ptr<ports::ResponseFiles> files = nullptr;

@@ -129,7 +129,6 @@ class SimNetwork {
   void schedule_delivery(const Connection& connection, int side);
   void deliver(const Connection& connection, int side);
   void arrive(const Connection& connection, int side, SimSegment segment);
-  void credit(const Connection& connection, int side, int64_t bytes);
   void reset_side(const Connection& connection, int side);
   void lose_suffix(SimPipe& pipe);
   void forget_if_over(const Connection& connection);

@@ -6,7 +6,6 @@ from harness.coordinators import ready
 from harness.waiting import wait_until
 from recording import scenario
 
-EVERY_GROUP_API = {"JoinGroup": 9, "SyncGroup": 5, "Heartbeat": 4, "LeaveGroup": 5}
 
 
 def create_group_without_name(s):

@@ -12,7 +12,6 @@ from harness.topics import alter_configs, create, try_create
 from harness.waiting import wait_until
 
 UNSUPPORTED_VERSION, INVALID_CONFIG = 35, 40
-API_CLIENT = {"client_software_name": "test", "client_software_version": "1"}
 COPY_RATE = "remote.log.manager.copy.max.bytes.per.second"
 
 
