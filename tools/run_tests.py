@@ -40,7 +40,8 @@ THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_resta
                           "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one",
                           "a_new_replica_takes_epochs_and_producers_from_the_bucket", "a_new_leader_continues_the_uploads",
                           "a_follower_commits_to_its_journal_before_it_acknowledges", "records_and_offsets_survive_kills_on_16_lanes")
-SLOW_ADDRESS_SANITIZER_CASES = ("large_requests_about_groups", "large_requests_of_administrators")
+SLOW_ADDRESS_SANITIZER_CASES = ("large_requests_about_groups", "large_requests_of_administrators", "large_requests_to_the_controller",
+                                "large_requests_about_records", *(f"broker_keys_at_their_extremes_{group}" for group in range(1, 7)))
 CONSOLE_API_CASES = [f"tests/compat/console/cases_console_{name}.py"
                      for name in ("access", "brokers", "driver", "gate", "groups", "records", "reports", "schemas", "topics")]
 

@@ -109,7 +109,7 @@ def broker_keys(group):
 
 
 for number in range(GROUPS):
-    case(within=300)(broker_keys(number))
+    case(full=True, within=300)(broker_keys(number))
 
 
 @case()

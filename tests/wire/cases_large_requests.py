@@ -205,7 +205,7 @@ def sweep(context, listener, selected):
     assert not failures, f"{len(failures)} of {sent} requests, the first: {failures[0]}"
 
 
-@case(within=900)
+@case(full=True, within=900)
 def large_requests_about_records(context):
     sweep(context, "port", lambda api: api.name in DATA_APIS)
 
@@ -220,7 +220,7 @@ def large_requests_of_administrators(context):
     sweep(context, "port", lambda api: api.name not in DATA_APIS and not is_about_groups(api))
 
 
-@case(within=900)
+@case(full=True, within=900)
 def large_requests_to_the_controller(context):
     """APIs that both listeners serve have one handler, which the other cases test; only Fetch has two."""
     sweep(context, "controller_port", lambda api: "broker" not in api.listeners or api.name == "Fetch")

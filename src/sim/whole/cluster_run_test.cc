@@ -16,7 +16,7 @@ namespace moldau::sim {
 namespace {
 
 constexpr uint64_t kSeeds = kSeedsOfLongRun;
-constexpr uint64_t kQuickSeeds = 40;
+constexpr uint64_t kQuickSeeds = 12;
 
 void expect_equal_traces(uint64_t first, uint64_t count) {
   count = std::min<uint64_t>(count, test::number_in("MOLDAU_SEEDS", count));
@@ -57,7 +57,7 @@ TEST(ClusterRunTest, NoInvariantIsViolated) {
 }
 
 TEST(SlowClusterRunTest, NoInvariantIsViolated) {
-  expect_clean_seeds(kSeeds + kQuickSeeds + 1, 80);
+  expect_clean_seeds(kSeeds + kQuickSeeds + 1, 108);
 }
 
 TEST(SlowClusterRunTest, nothing_is_lost_or_wrong_a_healthy_core_gets_on_and_every_rare_event_is_met) {

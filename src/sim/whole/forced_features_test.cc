@@ -62,7 +62,7 @@ void expect_clean_sweep(uint64_t variant, uint64_t step) {
 }
 
 TEST(ForcedFeature, Damage) {
-  expect_repairs(1, 20);
+  expect_repairs(1, 8);
 }
 
 TEST(ForcedFeature, Tiering) {
@@ -99,7 +99,7 @@ TEST(ForcedFeature, ASeedReplaysToTheSameTrace) {
 }
 
 TEST(SlowForcedFeature, Damage) {
-  expect_repairs(21, 100);
+  expect_repairs(9, 112);
 }
 
 TEST(SlowForcedFeature, Tiering) {

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import threading
 
+import pytest
 from harness.broker import MOLDAU
 from harness.cluster import Cluster, format_storage, long_timeouts, stalled
 from harness.commands import at_terminal, moldau, moldau_json
@@ -107,6 +108,7 @@ def move_replicas(cluster: Cluster, broker: int) -> None:
     assert {len(replicas) for replicas in replicas_of(cluster, "t")} == {3}
 
 
+@pytest.mark.full
 def test_every_changing_command_in_a_loop_under_load(context):
     cluster = Cluster(context, ["moldau"] * 4, overrides=AUTHORIZER | long_timeouts(60_000)).start()
     moldau_json(cluster, "topic create t -p 60 -r 3")

@@ -67,6 +67,7 @@ def cluster_of_the_examples(context: Context) -> Cluster:
     return cluster
 
 
+@pytest.mark.full
 def test_every_example_of_the_help_screens_runs(context: Context, screens: list[Command], tmp_path: pathlib.Path) -> None:
     cluster = cluster_of_the_examples(context)
     for name, text in FILES.items():

@@ -23,7 +23,7 @@ def documented_transitions():
     return {f"{a} → {b}: {when}" for a, b, when in re.findall(rf"^\| {state} \| {state} \| (.+?) \|", text, re.M)}
 
 
-@case()
+@case(full=True)
 def console_shows_a_placeholder_being_filled(context):
     cluster = three_nodes(context).start()
     rdkafka.create(cluster, "orders", 12, replicas=3)
@@ -72,7 +72,7 @@ def console_shows_a_placeholder_being_filled(context):
         expect(page.get_by_role("alert")).to_contain_text("Not up to date. This node does not respond.")
 
 
-@case()
+@case(full=True)
 def console_shows_nothing_green_that_it_cannot_check(context):
     cluster = three_nodes(context).start()
     rdkafka.create(cluster, "orders", 3, replicas=3)
@@ -91,7 +91,7 @@ def console_shows_nothing_green_that_it_cannot_check(context):
             expect(page.get_by_role("alert")).to_contain_text("Not up to date. This node is slow to respond.")
 
 
-@case()
+@case(full=True)
 def console_follows_a_reassignment(context):
     cluster = three_nodes(context, **{"replica.fetch.max.bytes": "100000"}).start()
     new = rdkafka.library_admin().NewTopic("events", replica_assignment=[[1]], num_partitions=1)
@@ -138,7 +138,7 @@ def console_follows_a_reassignment(context):
         picture(page, "history-of-a-move")
 
 
-@case()
+@case(full=True)
 def console_names_the_slow_replica_and_the_awaited_report(context):
     cluster = quorum_acks.start(context, session_ms=120_000)
     topic = quorum_acks.quorum_topic(context, cluster)
@@ -201,7 +201,7 @@ def console_browses_records_as_text(context):
         expect(page.get_by_text("No records here")).to_be_visible()
 
 
-@case()
+@case(full=True)
 def console_manages_topics_by_keyboard(context):
     cluster = three_nodes(context).start()
     with console_of(cluster.brokers[1], "topics") as page:
@@ -297,7 +297,7 @@ def console_manages_share_groups_and_streams_groups(context):
     assert refusal(api.delete, "/group", id=queue) == (404, "GROUP_ID_NOT_FOUND")
 
 
-@case()
+@case(full=True)
 def console_shows_traffic_groups_and_transactions(context):
     cluster = three_nodes(context).start()
     rdkafka.create(cluster, "orders", 2, replicas=3)

@@ -71,7 +71,7 @@ def node_with_schemas(context):
         yield node
 
 
-@case()
+@case(full=True)
 def console_decodes_encodes_and_downloads_records(context):
     order = {"id": LARGEST, "note": MARKUP}
     with node_with_schemas(context) as node, console_of(node, "topics/orders/records?start=oldest") as page:

@@ -5,6 +5,7 @@ import http.server
 import ssl
 import threading
 
+import pytest
 from compat.console.pages import button, follow
 from compat.console.secured import PASSWORD, log_in
 from harness import rdkafka, sasl
@@ -46,6 +47,7 @@ def proxy_to(port, authority):
             server.shutdown()
 
 
+@pytest.mark.full
 def test_console_serves_over_https_and_behind_a_proxy_with_plain_and_an_external_registry(context):
     _, registry = registry_node(context, folder="registry")
     schema_id = registry.register("t-value", record("Order", "customer"))

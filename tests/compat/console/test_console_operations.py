@@ -2,6 +2,7 @@
 
 import time
 
+import pytest
 from compat.console.pages import PHONE, check_on_phone, console_of, follow, picture, region, three_nodes
 from compat.groups.members import become_member, commit_all
 from harness import rdkafka
@@ -18,6 +19,7 @@ LONG_TOPIC = "com.example.warehouse.stock_movements.v2"
 LONG_GROUP = "warehouse-reconciliation-service"
 
 
+@pytest.mark.full
 def test_console_names_groups_that_fall_behind(context: Context) -> None:
     node = context.new_broker({"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1"}, kind="moldau").start()
     for topic in ("t", LONG_TOPIC):

@@ -2,6 +2,7 @@
 import json
 import re
 
+import pytest
 from compat.console.pages import MARKUP, PHONE, button, check_on_phone, console_of, follow, picture, region
 from harness.registry import KEY, record, registry_node
 from harness.browser import expect
@@ -15,6 +16,7 @@ def group(page, name):
     return page.get_by_role("group", name=name, exact=True)
 
 
+@pytest.mark.full
 def test_console_says_which_key_turns_the_schema_registry_on(context: Context) -> None:
     with console_of(context.new_broker({}, kind="moldau").start()) as page:
         follow(page, "Schemas")
@@ -22,6 +24,7 @@ def test_console_says_which_key_turns_the_schema_registry_on(context: Context) -
         picture(page, "schemas-off")
 
 
+@pytest.mark.full
 def test_console_pages_and_searches_subjects(context: Context) -> None:
     node, registry = registry_node(context)
     with console_of(node, "schemas") as page:
@@ -87,6 +90,7 @@ def test_console_shows_the_versions_of_a_subject_and_their_changes(context: Cont
         check_on_phone(page, "subject")
 
 
+@pytest.mark.full
 def test_console_links_and_compares_references(context: Context) -> None:
     node, registry = registry_node(context)
     for version, fields in enumerate(("int64 cents = 1;", "int64 cents = 1; string currency = 2;"), 1):
@@ -107,6 +111,7 @@ def test_console_links_and_compares_references(context: Context) -> None:
         expect(page.locator("main")).to_be_focused()
 
 
+@pytest.mark.full
 def test_console_shows_many_changes_in_parts(context: Context) -> None:
     node, registry = registry_node(context)
     for prefix in ("old", "new"):

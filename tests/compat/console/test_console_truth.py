@@ -3,6 +3,7 @@ import json
 import re
 import time
 
+import pytest
 from compat.console.pages import PHONE, button, check_on_phone, console_of, fill, follow, picture, region, submit, three_nodes
 from compat.console.secured import acl, log_in, secured_node
 from harness import rdkafka
@@ -23,6 +24,7 @@ def expect_question(page, verb, text):
     expect(page.get_by_label("Do it anyway")).not_to_be_checked()
 
 
+@pytest.mark.full
 def test_console_counts_every_partition_of_a_group(context):
     node = node_for_all_groups(context)
     rdkafka.create(node, "t", 3)
@@ -58,6 +60,7 @@ def test_console_counts_every_partition_of_a_group(context):
         check_on_phone(page, "group-positions")
 
 
+@pytest.mark.full
 def test_console_searches_decoded_text_and_saves_all_matches(context):
     node, registry = registry_node(context)
     rdkafka.create(node, "t", config={"retention.ms": str(71 * 3_600_000)})
@@ -143,6 +146,7 @@ def test_console_asks_before_a_doubtful_change_and_logs_out_without_a_network(co
         expect(page.get_by_text("Your session has ended")).to_be_visible()
 
 
+@pytest.mark.full
 def test_console_tells_the_truth_about_moves_and_brokers(context):
     cluster = three_nodes(context).start()
     first = cluster.brokers[1]

@@ -141,6 +141,7 @@ def test_create_warns_of_keys_without_effect_and_of_an_empty_copy(context):
     assert "canary" not in warnings
 
 
+@pytest.mark.full
 def test_the_lag_stays_known_under_a_quota_of_the_source(context):
     source = source_with(context, b"first")
     mirror = Mirror(context, source).create()

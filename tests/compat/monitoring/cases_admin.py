@@ -67,7 +67,7 @@ def admin_counts_what_clients_do(context):
     assert metrics(broker)[traffic.format("messagesin", "")] == 3, "counters never fall"
 
 
-@case(within=300, alone=True)
+@case(full=True, within=300, alone=True)
 def admin_scrapes_ten_thousand_partitions(context):
     """In under 100 ms on a quiet machine; ten at once share one look."""
     broker = context.new_broker(kind="moldau").start()
