@@ -32,9 +32,10 @@ set(WARM_FOLDERS admin backup config controller coordinator mirror object_store 
 # Beginnings of paths, in folders that are otherwise hot. The requests of the data path have generated codecs of their own.
 set(WARM_FILES protocol/tables_ protocol/error_responses protocol/direct_coordinator protocol/direct_metadata protocol/json
     replication/driver/assignment replication/driver/directory_reports replication/driver/log_ replication/driver/start_verdicts)
-# Beginnings of paths, in folders that are otherwise cold. They run for each record of a topic with schema validation.
+# Beginnings of paths, in folders that are otherwise cold. They run for each record that is validated, or that a command reads or writes.
 set(HOT_FILES formats/avro/checker formats/protobuf/checker formats/json/validator formats/json/assertions formats/json/value_types
-    formats/codec/traversal formats/serde/schema_name registry/validation/batch_check)
+    formats/codec/traversal formats/serde/schema_name registry/validation/batch_check client/sender client/reader client/record_text
+    client/partitioners client/json_input client/text_search)
 list(JOIN HOT_FILES "|" hot_pattern)
 list(TRANSFORM COLD_FOLDERS APPEND / OUTPUT_VARIABLE cold_paths)
 if(MOLDAU_WARM_IS_COLD)

@@ -19,8 +19,6 @@
 namespace moldau::cli {
 namespace {
 
-constexpr size_t kMostWaiting = 512 << 10;  // bytes in a round; below the 1 MiB that brokers take by default
-
 struct ProduceOptions {
   std::string topic, key_separator, compression = "none", acks = "all", input = "lines";
   std::optional<std::string> null_value;
@@ -145,7 +143,7 @@ Status send_lines(Session& session, const ProduceOptions& options, const RecordE
   OddLines odd_lines(session, options);
   RecordImport importer(session, options.topic, sender.partition_count());
   for (std::string line;;) {
-    if (sender.bytes() >= kMostWaiting || (sender.bytes() > 0 && !lines.has_more())) TRY(sender.flush());
+    if (sender.is_full() || (sender.bytes() > 0 && !lines.has_more())) TRY(sender.flush());
     const int64_t number = lines.number() + 1;
     const Result<bool> has_line = lines.next(line);
     if (has_line && !*has_line) break;

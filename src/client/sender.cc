@@ -6,11 +6,15 @@
 
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/produce.h"
+#include "record/record_reader.h"
 
 namespace moldau::client {
 namespace {
 
 constexpr protocol::VersionRange kProduce{3, 12};  // 13 names topics by id
+// Each round waits for a sync, so large ones are faster. On a slow link or under a quota, they could exceed the timeout.
+constexpr size_t kMaxRoundBytes = 4 << 20;
+constexpr Duration kQuickRound = std::chrono::milliseconds(250);
 
 std::string_view timeout_message(ErrorCode error) {
   if (error != ErrorCode::kKafkaStorageError) return "retried until --timeout";
@@ -52,7 +56,7 @@ int32_t Sender::choose_partition(const RecordToSend& record) {
   return partitioner_->partition_of(*record.key, partition_count());
 }
 
-void Sender::add(const RecordToSend& record, int32_t partition, WallMs now) {
+Sender::Batch& Sender::open_batch(int32_t partition) {
   Batch& batch = waiting_[partition];
   if (!batch.builder) {
     BatchOptions how;
@@ -64,6 +68,11 @@ void Sender::add(const RecordToSend& record, int32_t partition, WallMs now) {
     }
     batch.builder = std::make_unique<BatchBuilder>(how);
   }
+  return batch;
+}
+
+void Sender::add(const RecordToSend& record, int32_t partition, WallMs now) {
+  const Batch& batch = open_batch(partition);
   std::vector<HeaderView> headers;
   for (const auto& [key, value] : record.headers)
     headers.push_back({key, value ? std::optional(as_bytes(*value)) : std::nullopt});
@@ -73,14 +82,18 @@ void Sender::add(const RecordToSend& record, int32_t partition, WallMs now) {
   const size_t before = batch.builder->size();
   batch.builder->add(record.timestamp.value_or(now), view(record.key), view(record.value), headers);
   bytes_ += batch.builder->size() - before;
+  has_full_batch_ |= batch.builder->size() >= batch_bytes_;
 }
 
 Status Sender::flush() {
   auto batches = std::exchange(waiting_, {});
   bytes_ = 0;
+  has_full_batch_ = false;
   ++round_;
+  const Instant began = cluster_.wire().now();
   for (auto& [partition, batch] : batches) {
     batch.records = batch.builder->record_count();
+    batch.plain_size = batch.builder->size();
     batch.bytes = batch.builder->build(compressor_);
     batch.builder.reset();
   }
@@ -95,7 +108,27 @@ Status Sender::flush() {
                                           static_cast<int16_t>(passes), timeout_message(passes)));
     TRY_ASSIGN(topic_, existing_topic(cluster_, topic_.name));
   }
+  const bool was_quick = cluster_.wire().now() - began < kQuickRound;
+  round_bytes_ = was_quick ? std::min(2 * round_bytes_, kMaxRoundBytes) : kFullBatchBytes;
+  for (const auto& [partition, batch] : std::exchange(too_large_, {})) TRY(send_in_halves(partition, batch));
   return {};
+}
+
+// The topic's max.message.bytes is not asked for, because a producer may lack the right.
+Status Sender::send_in_halves(int32_t partition, const Batch& batch) {
+  batch_bytes_ = std::min(batch_bytes_, batch.plain_size / 2);
+  int32_t added = 0;
+  Status sent;
+  (void)RecordReader(RecordLimits::stored())
+      .for_each_stored(as_bytes(batch.bytes), [&](const RecordView& record) {
+        const std::vector<HeaderView> headers(record.headers.begin(), record.headers.end());
+        open_batch(partition).builder->add(record.timestamp, record.key, record.value, headers);
+        if (++added == batch.records / 2) sent = flush();
+        return sent ? Visit::kNext : Visit::kStop;
+      });
+  TRY(sent);
+  if (added != batch.records) return fail(ErrorCode::kMessageTooLarge, "a record is too large");
+  return flush();
 }
 
 Status Sender::send_round(std::map<int32_t, Batch>& batches, ErrorCode& passes) {
@@ -149,6 +182,12 @@ Status Sender::take(std::map<int32_t, Batch>& batches, int32_t partition, ErrorC
                     int64_t base_offset, const std::string& message, ErrorCode& passes) {
   if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
     acknowledged(batches, partition, base_offset);
+    return {};
+  }
+  if (const auto at = batches.find(partition);
+      at != batches.end() && at->second.records > 1 &&
+      (error == ErrorCode::kMessageTooLarge || error == ErrorCode::kRecordListTooLarge)) {
+    too_large_.insert(batches.extract(at));
     return {};
   }
   if (is_retriable(error) && error != ErrorCode::kBrokerNotAvailable) {

@@ -36,6 +36,8 @@ class Sender {
   bool has_partition(int32_t index) const { return topic_.partition(index) != nullptr; }
   void add(const RecordToSend& record, int32_t partition, WallMs now);
   size_t bytes() const { return bytes_; }  // of what waits
+  // Whether to flush() before the next record.
+  bool is_full() const { return has_full_batch_ || bytes_ >= round_bytes_; }
   // Sends what waits; returns when all of it is acknowledged. Error: a sentence; the rest is given up.
   Status flush();
   const std::map<int32_t, Sent>& sent() const { return sent_; }
@@ -45,9 +47,13 @@ class Sender {
     std::unique_ptr<BatchBuilder> builder;
     std::string bytes;
     int32_t records = 0;
+    size_t plain_size = 0;  // before compression
   };
-  struct Round;
+  // Below the 1 MiB that brokers take by default.
+  static constexpr size_t kFullBatchBytes = 512 << 10;
 
+  Batch& open_batch(int32_t partition);
+  Status send_in_halves(int32_t partition, const Batch& batch);
   Status send_round(std::map<int32_t, Batch>& batches, ErrorCode& passes);
   Status take(std::map<int32_t, Batch>& batches, int32_t partition, ErrorCode error, int64_t base_offset,
               const std::string& message, ErrorCode& passes);
@@ -61,9 +67,13 @@ class Sender {
   ProducerEpoch producer_epoch_ = kNoProducerEpoch;
   std::map<int32_t, int32_t> next_sequence_;
   std::map<int32_t, Batch> waiting_;  // by partition
+  std::map<int32_t, Batch> too_large_;
   std::map<int32_t, Sent> sent_;
   size_t bytes_ = 0;
   size_t round_ = 0;
+  size_t round_bytes_ = kFullBatchBytes;  // grows while rounds are quick
+  size_t batch_bytes_ = kFullBatchBytes;  // shrinks if the topic refuses a batch as too large
+  bool has_full_batch_ = false;
   Compressor compressor_;
 };
 

@@ -48,11 +48,16 @@ struct ValueBuilder {
   }
   bool on_key_part(Text part, size_t, Code&) { return chars.append(part.data(), part.size()), true; }
   bool on_key(Text part, size_t, Code&) {
-    if (builds) keys.push_back(take_chars(part));
+    if (builds) keys.emplace_back(whole(part));
+    chars.clear();
     return true;
   }
   bool on_string_part(Text part, size_t, Code&) { return chars.append(part.data(), part.size()), true; }
-  bool on_string(Text part, size_t, Code&) { return push(boost::json::string(take_chars(part))); }
+  bool on_string(Text part, size_t, Code&) {
+    if (builds) values.emplace_back(whole(part));
+    chars.clear();
+    return true;
+  }
   bool on_number_part(Text, Code&) { return true; }  // not called: the parser gets the whole text at once
   bool on_int64(int64_t number, Text, Code&) { return push(number); }
   bool on_uint64(uint64_t number, Text, Code&) { return push(number); }
@@ -70,10 +75,7 @@ struct ValueBuilder {
     if (builds) values.push_back(std::move(value));
     return true;
   }
-  std::string take_chars(Text last) {
-    chars.append(last.data(), last.size());
-    return std::exchange(chars, {});
-  }
+  Text whole(Text last) { return chars.empty() ? last : Text(chars.append(last.data(), last.size())); }
 
   bool builds = true;
   bool last_counts = false;
@@ -90,6 +92,10 @@ Result<Value> run_parser(std::string_view text, size_t max_depth, bool builds, L
   boost::json::basic_parser<ValueBuilder> parser(options);
   parser.handler().last_counts = leniency.last_counts;
   parser.handler().builds = builds;
+  if (builds) {
+    parser.handler().values.reserve(16);
+    parser.handler().keys.reserve(16);
+  }
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (!error && used == text.size()) return builds ? std::move(parser.handler().values.back()) : Value();

@@ -201,3 +201,11 @@ def test_produce_picks_the_schema_of_a_topic_unless_its_records_are_plain(contex
     assert refused.returncode == 1 and "--plain" in refused.stderr
     assert [each["value"] for each in lines(node, "encoded", "-e", "--decode")] == [{"total": "1"}] * 2
     assert [each["value"] for each in lines(node, "plain", "-e")] == ["first", '{"total": "1"}']
+
+
+@pytest.mark.parametrize("compression", ["none", "zstd"])
+def test_produce_fits_its_batches_to_the_topics_limit(node, compression):
+    rdkafka.create(node, "narrow", 2, config={"max.message.bytes": "3000"})
+    values = [f"{number * 7919 % 100_003:030}" for number in range(30_000)]
+    moldau(node, "produce", "narrow", "-k", "=", "-z", compression, "-H", "a=b", input="".join(f"k={value}\n" for value in values).encode())
+    assert [(each["value"], len(each["headers"])) for each in lines(node, "narrow", "-e")] == [(value, 1) for value in values]
