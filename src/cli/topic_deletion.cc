@@ -228,7 +228,10 @@ Status list_deleted_topics(Session& session) {
                           time_text(topic.expires_ms), topic.partitions,
                           static_cast<int64_t>(topic.missing_partitions.size()), size_cell(topic.size)});
   print(session.out, session.format, table);
-  session.warn_unresponsive(found.unresponsive, "the logs that it keeps");
+  for (const BrokerId broker : found.unresponsive)
+    session.warn(fmt::format(
+        "broker {} does not respond, or runs a program that keeps no deleted topics. Its logs are missing",
+        broker.value));
   return {};
 }
 

@@ -16,12 +16,21 @@
 namespace moldau {
 namespace {
 
+constexpr int16_t kFirstLevelWithDefaults = 10;
+
 struct NodeWishes {
   std::set<int32_t> refusing;
-  int16_t min_isr = 0;  // the highest in a file
+  bool wants_kafkas = false;  // a refusing node is no older release of Moldau
+  int16_t min_isr = 0;        // the highest in a file
 
-  void add(BrokerId id, const DefaultsWish& wish) {
+  void add(BrokerId id, const FeatureRanges& registered) {
+    const auto release = registered.find(kMoldauFeature);
+    add(id, DefaultsWish::of(registered),
+        release != registered.end() && release->second.max_level < kFirstLevelWithDefaults);
+  }
+  void add(BrokerId id, const DefaultsWish& wish, bool is_older_moldau = false) {
     if (!wish.accepts_moldau) refusing.insert(id.value);
+    wants_kafkas |= !wish.accepts_moldau && !is_older_moldau;
     min_isr = std::max(min_isr, wish.min_isr);
   }
 };
@@ -29,12 +38,11 @@ struct NodeWishes {
 NodeWishes wishes_of(const ControllerView& view, std::span<const BrokerId> voters) {
   NodeWishes wishes;
   wishes.add(view.options.node_id, view.options.defaults);
-  view.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    wishes.add(id, DefaultsWish::of(broker.features));
-  });
+  view.image.brokers().for_each(
+      [&](BrokerId id, const BrokerRegistration& broker) { wishes.add(id, broker.features); });
   for (const BrokerId id : voters)
     if (const ControllerRegistration* controller = view.image.controllers().find(id))
-      wishes.add(id, DefaultsWish::of(controller->features));
+      wishes.add(id, controller->features);
   return wishes;
 }
 
@@ -86,7 +94,8 @@ class DefaultsChange {
   DefaultsState wanted() const {
     DefaultsState next{Defaults::kMoldau, now_.min_isr};
     if (asks_for_kafka() || !wishes_.refusing.empty()) {  // D1
-      next.defaults = Defaults::kKafka;
+      const bool stays = now_.defaults != Defaults::kKafka && !asks_for_kafka() && !wishes_.wants_kafkas;
+      next.defaults = stays ? Defaults::kMoldauExceptMinIsr : Defaults::kKafka;
       const auto in_file = view_.options.broker_configs.find(kMinIsr);
       if (has_elr() && now_.defaults == Defaults::kMoldau && !next.min_isr)
         next.min_isr = in_file == view_.options.broker_configs.end() ? "1" : in_file->second;
@@ -100,6 +109,11 @@ class DefaultsChange {
   }
 
   std::string describe(const DefaultsState& state) const {
+    if (state.defaults != Defaults::kKafka && !wishes_.refusing.empty())
+      return fmt::format(
+          "min.insync.replicas has Kafka's default, because these registered nodes run an older release: {}. "
+          "The other nodes keep the rest of Moldau's defaults",
+          fmt::join(wishes_.refusing, ", "));
     if (state.defaults != Defaults::kKafka)
       return fmt::format(
           "the cluster uses Moldau's defaults: records are synced before they are acknowledged, new topics "

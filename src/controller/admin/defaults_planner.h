@@ -1,7 +1,8 @@
 // The change between Apache Kafka's defaults and Moldau's. Pure. See docs/internals/defaults.md.
 //
 // Invariants
-//   D1  Moldau's defaults are in force only while every registered broker and voter accepts them
+//   D1  Moldau's defaults begin only when every registered broker and voter accepts them. A node that goes back to an older
+//       release ends only that of the min ISR
 //   D2  the min ISR follows the replicas only while no node's file sets one, so all nodes agree on it
 //   D3  the change raises no min ISR that would stop a partition which takes writes
 //   D4  a partition whose ISR reaches a lowered min ISR loses its ELR first (M1 of min_isr_changes.h)

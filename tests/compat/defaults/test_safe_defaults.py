@@ -159,6 +159,12 @@ def test_a_cluster_changes_over_with_its_last_old_node_under_load(context, old):
     wait_until(lambda: shown(cluster.brokers[1], "orders", "min.insync.replicas") == ("2", DEFAULT_CONFIG), 60, "the new min ISR")
     assert shown(cluster.brokers[1], "pair", "min.insync.replicas")[0] == shown(cluster.brokers[1], "pair", "flush.messages")[0] == "1"
     assert sum(node.log.read_text().count(SWITCHED) for node in cluster.brokers.values()) == 1
+    if old == "0.5":
+        cluster.brokers[3].stop()
+        cluster.brokers[3].program = released.program()
+        cluster.brokers[3].start()
+        wait_until(lambda: shown(cluster.brokers[1], "orders", "min.insync.replicas")[0] == "1", 60, "the min ISR of 0.5")
+        assert shown(cluster.brokers[1], "orders", "flush.messages")[0] == "1", "the other nodes go on syncing"
     for load in loads:
         load.wait_for(200)
         load.end()
