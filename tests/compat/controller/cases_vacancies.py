@@ -12,7 +12,7 @@ from harness.client import call
 from harness.cluster import Cluster
 from harness.kafka_tools import reassign_tool, tool
 from harness.load import SteadyLoad, verify
-from harness.topics import THROTTLED, alter_configs, reassigning, throttled, try_create
+from harness.topics import THROTTLED, alter_configs, move_leaders, reassigning, throttled, try_create
 from harness.waiting import wait_until
 
 PARTITIONS = 3
@@ -61,7 +61,9 @@ def goes_on_while_vacancies_are_filled(client, context):
         for node in (second, third):
             node.start_waiting()
         cluster.in_sync(topic, 3)
-        load.wait_for(200)
+        for leader in 2, 1:  # a client that knows only the first broker never finds the others
+            move_leaders(cluster, topic, to=leader)
+            load.wait_for(200)
         first.stop()
         cluster.wait_for(topic, lambda p: p["leader_id"] in (2, 3), "another leader")
         load.wait_for(200)
