@@ -14,7 +14,7 @@ LONG_NAME = "n" * 32_000
 # Placeholders in an encoded entry. Each distinct entry replaces them with four bytes of its own.
 TEXT_MARK, NUMBER_MARK = b"~#~#", b"\x7e\x5a\x7e\x5b"
 MARKED = {"string": "n" + TEXT_MARK.decode(), "int32": int.from_bytes(NUMBER_MARK, "big"),
-          "uuid": uuid.UUID(bytes=b"\x07" * 12 + NUMBER_MARK)}
+          "bytes": NUMBER_MARK * 8, "uuid": uuid.UUID(bytes=b"\x07" * 12 + NUMBER_MARK)}
 LETTERS = b"abcdefghijklmnopqrstuvwxyz"
 TEXTS = [bytes(LETTERS[i // 26 ** place % 26] for place in range(4)) for i in range(ENTRIES)]
 NUMBERS = [struct.pack(">i", i) for i in range(ENTRIES)]
