@@ -19,7 +19,7 @@ from harness.registry import Registry
 from subjects import new_subject
 
 SCALES = {"small": 1, "large": 10}
-RECORDS, TOPICS, PARTITIONS, SCHEMAS = 200_000, 100, 1000, 500  # of the small input
+RECORDS, TOPICS, PARTITIONS, SCHEMAS = 200_000, 100, 900, 500  # of the small input
 WORDS = ["Praha", "Kraków", "Zürich", "Lisboa", "parcel", "returned", "express", "gift", "fragile", "pallet"]
 Times = dict[str, float]
 
@@ -33,7 +33,7 @@ class Node:
     def time(self, *command: object, source: str | None = None, target: str = "output") -> float:
         with open(self.folder / source if source else "/dev/null", "rb") as stdin, open(self.folder / target, "wb") as stdout:
             arguments = [*map(str, command), "-b", self.subject.bootstrap]
-            return seconds_of(lambda: subprocess.run(arguments, stdin=stdin, stdout=stdout, cwd=self.folder, check=True, timeout=900))
+            return seconds_of(lambda: subprocess.run(arguments, stdin=stdin, stdout=stdout, cwd=self.folder, check=True))
 
     def moldau(self, line: str, **files: str) -> float:
         return self.time(MOLDAU, *line.split(), **files)
@@ -176,7 +176,7 @@ def all_figures() -> Iterator[Figure]:
         for label, scale in SCALES.items():
             runs = SharedRuns(functools.partial(measure, work, scale))
             for key, title in titles.items():
-                yield Figure(f"command-{key}-{label}", title.format(size * scale), "s", runs.of(key), floors=1, group="commands")
+                yield Figure(f"command-{key}-{label}", title.format(size * scale), "s", runs.of(key), group="commands")
 
 
 FIGURES = list(all_figures())
