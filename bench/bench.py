@@ -2,7 +2,7 @@
 """Moldau side by side with Apache Kafka 4.4.0 and with the floor: the table of docs/reference/performance.md.
 
   ./dev bench                     the default set, median of 3: within 20 minutes on 2 cores
-  ./dev bench --headline          the README's figures and the main targets, beside a warm Kafka: about 45 minutes
+  ./dev bench --headline          the README's figures and the main targets, beside a warm Kafka: about an hour
   ./dev bench --synced            all figures of synced writes, one run each: 15 to 20 minutes
   ./dev bench --all               every figure, median of 5: hours
   ./dev bench produce             one figure or group, median of 5
@@ -87,7 +87,7 @@ def parse():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("names", nargs="*", help=f"figures: {', '.join(NAMES)}. The default set: {', '.join(DEFAULT_SET)}")
     p.add_argument("--all", action="store_true", help="every figure")
-    p.add_argument("--headline", action="store_true", help=f"{', '.join(HEADLINE_SET)}, with --runs 3 --secs 10 --warmup 100")
+    p.add_argument("--headline", action="store_true", help=f"{', '.join(HEADLINE_SET)}, with --runs 3 --secs 10 --warmup 250")
     p.add_argument("--synced", action="store_true", help=f"{', '.join(SYNCED_SET)}, with --runs 1 --secs 6 --warmup 10")
     p.add_argument("--only", action="append", default=[], metavar="NAME", help="the same as NAME")
     p.add_argument("--runs", type=int, help="runs of each; the median counts (5; in the default set 3)")
@@ -112,7 +112,7 @@ def parse():
     options.synced_kafka |= options.headline or options.synced
     options.default_set = choices == 0
     options.names = options.names or (NAMES if options.all else HEADLINE_SET if options.headline else SYNCED_SET if options.synced else DEFAULT_SET)
-    defaults = (3, 10, 100) if options.headline else (1, 6, 10) if options.synced else (3, 5, 20) if options.default_set else (5, 10, 30)
+    defaults = (3, 10, 250) if options.headline else (1, 6, 10) if options.synced else (3, 5, 20) if options.default_set else (5, 10, 30)
     for key, default in zip(("runs", "secs", "warmup"), defaults):
         if getattr(options, key) is None:
             setattr(options, key, default)

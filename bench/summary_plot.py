@@ -14,8 +14,8 @@ PANELS = {  # by figure: the title, and which values are better
     "app-memory": ("Memory under that load; Kafka has a 1 GiB heap", "lower"),
     "cluster-app": ("CPU for that load on three nodes", "lower"),
     "cluster-secured": ("The same with TLS, SCRAM, ACLs and zstd", "lower"),
-    "throughput": ("The highest rate on three nodes", "higher"),
     "first": ("Empty directory to the first record", "lower"),
+    "node-synced-100": ("100 producers of single records", "higher"),
     "node-synced-12": ("Bulk writes to one node", "higher"),
     "fetch-once": ("CPU for the first read of a backlog", "lower"),
 }
