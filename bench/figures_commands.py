@@ -69,7 +69,8 @@ def read_in_console(node: Node, topic: str, expected: int, **query: object) -> f
     def read() -> None:
         found, start = 0, {"start": "oldest"}
         while True:
-            page = console.raw("POST", f"/api/v1/topics/{topic}/records/read", headers, json.dumps({**query, **start, "limit": 500, "whole": True})).json()
+            body = json.dumps({**query, **start, "limit": 500, "whole": True})
+            page = console.raw("POST", f"/api/v1/topics/{topic}/records/read", headers, body).json()
             found += len(page["records"])
             if not page["remaining"]:
                 break
@@ -86,9 +87,10 @@ def records(folder: pathlib.Path, scale: int) -> Times:
         node.moldau("topic create ours theirs copy --partitions 12")
         times["produce"] = node.moldau("produce ours -k |", source="orders")
         times["produce-kcat"] = node.kcat("-P -t theirs -K | -X enable.idempotence=true", source="orders")
-        for name, reading in (("consume", lambda: node.moldau("consume ours --exit")), ("consume-kcat", lambda: node.kcat("-C -q -e -t ours"))):
-            times[name] = reading()
-            node.expect_lines(count)
+        times["consume"] = node.moldau("consume ours --exit")
+        node.expect_lines(count)
+        times["consume-kcat"] = node.kcat("-C -q -e -t ours")
+        node.expect_lines(count)
         times["consume-json"] = node.moldau("consume ours --exit --format json", target="saved")
         times["consume-json-kcat"] = node.kcat("-C -q -e -J -t ours")
         times["produce-json"] = node.moldau("produce copy --input json", source="saved")

@@ -39,7 +39,7 @@ def run_loads(setting: Setting, subject: Any, column: str, configs: dict[str, st
 
 @SharedRuns
 def measure(setting: Setting) -> Runs:
-    runs = {}
+    runs: Runs = {}
     for name in setting.brokers():
         subject = ClusterSubject(name, setting.folder / name)
         try:

@@ -2,7 +2,8 @@
 import json
 
 from clients.debezium import Database, Worker
-from compat.pipelines.pipeline import MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, delete_and_undelete, kill_and_restart, slow_down_and_recover
+from compat.pipelines.pipeline import (MARKS, PATIENCE_S, PROPERTIES, Reader, Steady, assert_same_by_key, delete_and_undelete,
+                                       kill_and_restart, slow_down_and_recover)
 from compat.recovery.undoing import Store, destroy_after_a_point
 from harness.cluster import Cluster
 from harness.topics import knows
