@@ -119,7 +119,8 @@ def figures_of(nodes: int, client: Client) -> Iterator[Figure]:
     where = "one node" if nodes == 1 else "three nodes, RF 3"
     yield Figure(name, f"{where}: 100 partitions, 5,000 keyed records/s, two consumers, {client.title}: CPU", "µs/record",
                  functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.22 if nodes == 1 else 0.45)
-    yield Figure(f"{name}-p99", "the same: produce to consume, p99", "ms", functools.partial(measure, nodes, client, "p99"), group=name)
+    yield Figure(f"{name}-p99", "the same: produce to consume, p99", "ms", functools.partial(measure, nodes, client, "p99"),
+                 at_most=None if nodes == 1 else 30, group=name)
     yield Figure(f"{name}-memory", "the same: resident memory of the largest node", "MB", functools.partial(measure, nodes, client, "memory"),
                  at_most=60, group=name)
 
@@ -128,6 +129,6 @@ FIGURES = [
     *(figure for nodes in (1, NODES) for client in CLIENTS for figure in figures_of(nodes, client)),
     Figure("small-heap", f"the load of `app`, Kafka with a heap of {SMALL_HEAP}: resident memory", "MB", small_heap.of("memory")),
     Figure("small-heap-p99", "the same: produce to consume, p99", "ms", small_heap.of("p99"), group="small-heap"),
-    Figure("cluster-secured", "the load of `cluster-app` with TLS, SCRAM, ACLs and zstd: CPU", "µs/record", secured.of("cpu"), share_of_kafka=0.5),
+    Figure("cluster-secured", "the load of `cluster-app` with TLS, SCRAM, ACLs and zstd: CPU", "µs/record", secured.of("cpu"), share_of_kafka=0.35),
     Figure("cluster-secured-p99", "the same: produce to consume, p99", "ms", secured.of("p99"), group="cluster-secured"),
 ]

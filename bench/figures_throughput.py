@@ -7,6 +7,7 @@ from typing import Any
 import jit
 from figures import Figure, Runs, Setting, SharedRuns, loadgen, notes
 from figures_cluster import ClusterSubject
+from subjects import SYNCED_KAFKA
 
 PARTITIONS = 12
 BATCH_RECORDS = 16  # Kafka's default batch.size
@@ -32,6 +33,7 @@ def run_loads(setting: Setting, subject: Any, column: str, configs: dict[str, st
     rates = [load(subject, configs, SATURATING, options["secs"])["consumed_per_s"] for _ in range(options["runs"])]
     runs = [load(subject, configs, STEADY, options["secs"]) | {"rate": rate * BATCH_RECORDS} for rate in rates]
     if any(run["consumed_per_s"] * BATCH_RECORDS < 0.98 * LATENCY_RATE for run in runs):
+        assert column == SYNCED_KAFKA, f"{column} does not sustain the rate"
         notes.append(f"throughput, {column}: it does not sustain {LATENCY_RATE:,} records/s, so it has no latencies.")
         return [{"rate": run["rate"]} for run in runs]
     return runs
