@@ -10,6 +10,7 @@
 #include "config/value.h"
 #include "metadata/defaults.h"
 #include "metadata/lost_ends.h"
+#include "metadata/peers.h"
 #include "protocol/codec.h"
 #include "protocol/metadata_record.h"
 
@@ -116,8 +117,7 @@ TransactionMarker noted_marker_of(const std::string& key, const std::string& val
 bool all_nodes_keep_deleted_topics(const ClusterImage& image) {
   bool all = image.controllers().size() > 0;
   const auto check = [&](BrokerId /*id*/, const auto& node) {
-    const auto level = node.features.find(kMoldauFeature);
-    all = all && level != node.features.end() && level->second.max_level >= kFirstLevelWithNotes;
+    all = all && runs_moldau_from(node.features, kFirstLevelWithNotes);
   };
   image.controllers().for_each(check);
   image.brokers().for_each(check);

@@ -12,6 +12,12 @@ inline bool runs_moldau(const FeatureRanges& registered) {
   return registered.contains(kMoldauFeature);
 }
 
+// `level`: of moldau.version.
+inline bool runs_moldau_from(const FeatureRanges& registered, int16_t level) {
+  const auto found = registered.find(kMoldauFeature);
+  return found != registered.end() && found->second.max_level >= level;
+}
+
 // By the broker's last registration, also while it is down. False if it is not registered.
 inline bool runs_moldau(const ClusterImage& image, BrokerId id) {
   const BrokerRegistration* broker = image.broker(id);

@@ -11,6 +11,7 @@
 #include "controller/configs/config_records.h"
 #include "controller/configs/topic_configs.h"
 #include "metadata/defaults.h"
+#include "metadata/peers.h"
 #include "metadata/quorum_acks.h"
 
 namespace moldau {
@@ -24,9 +25,8 @@ struct NodeWishes {
   int16_t min_isr = 0;        // the highest in a file
 
   void add(BrokerId id, const FeatureRanges& registered) {
-    const auto release = registered.find(kMoldauFeature);
     add(id, DefaultsWish::of(registered),
-        release != registered.end() && release->second.max_level < kFirstLevelWithDefaults);
+        runs_moldau(registered) && !runs_moldau_from(registered, kFirstLevelWithDefaults));
   }
   void add(BrokerId id, const DefaultsWish& wish, bool is_older_moldau = false) {
     if (!wish.accepts_moldau) refusing.insert(id.value);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "metadata/peers.h"
 #include "metadata/schemas_topic.h"
 
 namespace moldau {
@@ -13,8 +14,7 @@ Status check_validation_keys(const ClusterImage& image, const config::Properties
     const auto found = after.find(key);
     if (found == after.end() || config::parse_boolean(found->second) != true) continue;
     image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-      const auto level = broker.features.find(kMoldauFeature);
-      if (level == broker.features.end() || level->second.max_level < kFirstLevelWithValidation)
+      if (!runs_moldau_from(broker.features, kFirstLevelWithValidation))
         checked = invalid_config(fmt::format(
             "Broker {} would ignore {}, because it runs Apache Kafka or an older Moldau.", id.value, key));
     });
