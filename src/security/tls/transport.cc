@@ -49,7 +49,9 @@ struct Transport::Shared {
 
   io::IoError failed_connect(const io::Endpoint& to, io::IoError error) {
     if (error.is_disconnect())
-      error.message = "the connection was closed during the TLS handshake, so the listener may not use TLS";
+      error.message =
+          "the connection was closed during the TLS handshake: the node is stopping, or the listener may not "
+          "use TLS";
     error.message = fmt::format("cannot connect to {}: {}", to.text(), error.message);
     if (options.logs_failed_connects) runtime.logger().limited(io::Level::kWarn, "net", error.message);
     return error;
