@@ -96,7 +96,7 @@ class Reader:
     """Reads the committed records of whole topics from their start."""
 
     def __init__(self, cluster, *topics):
-        self.records = []
+        self.records, self.expected_errors = [], ()
         self._consumer = rdkafka.consumer(cluster, isolation_level="read_committed", enable_partition_eof=True, auto_offset_reset="error",
                                           fetch_wait_max_ms=100, log_level=0)
         self._unfinished = {(topic, index) for topic in topics for index in cluster.partitions(topic)}
@@ -107,7 +107,7 @@ class Reader:
         for message in self._consumer.consume(10_000, 0.2):
             if not message.error():
                 self.records.append(Record(message.topic(), message.partition(), message.offset(), message.key(), message.value()))
-            elif message.error().name() not in WHILE_DELETED:
+            elif message.error().name() not in self.expected_errors:
                 assert message.error().name() == "_PARTITION_EOF", message.error()
                 self._unfinished.discard((message.topic(), message.partition()))
         return len(self.records)
@@ -168,14 +168,16 @@ def slow_down_and_recover(cluster, topic, progress):
     progress()
 
 
-def delete_and_undelete(cluster, topic, source, steps, progress):
-    """The application's output topic is gone while the Steady `source` makes `steps` steps."""
+def delete_and_undelete(cluster, topic, reader, source, steps, progress):
+    """The application's output topic, which `reader` follows, is gone while the Steady `source` makes `steps` steps."""
+    reader.expected_errors = WHILE_DELETED
     moldau(cluster, "topic", "delete", topic)
     until = source.count + steps
     wait_until(lambda: source.count >= until and not any(knows(broker, topic) for broker in cluster.brokers.values()), PATIENCE_S, "the deletion")
     moldau(cluster, "topic", "undelete", topic)
     wait_until_whole(cluster)
     progress()
+    reader.expected_errors = ()
 
 
 def wait_for_offsets(cluster, group, topic, count):

@@ -70,7 +70,7 @@ def test_debezium_on_connect_survives_kills(context):
 
     progress()
     slow_down_and_recover(cluster, TOPIC, progress)
-    delete_and_undelete(cluster, TOPIC, changes, 30, progress)
+    delete_and_undelete(cluster, TOPIC, output, changes, 30, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     (task,) = workers[0].status()["tasks"]

@@ -75,7 +75,7 @@ def test_flink_with_avro_survives_kills(context, naming):
     start_flink(2)
     progress()
     slow_down_and_recover(cluster, "totals", progress)
-    delete_and_undelete(cluster, "totals", feed, 600, progress)
+    delete_and_undelete(cluster, "totals", output, feed, 600, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     kill_and_restart(cluster, registry_leader(), progress)

@@ -65,7 +65,7 @@ def test_spring_with_tls_and_scram_survives_kills(context, protocol):
 
     progress()
     slow_down_and_recover(cluster, "invoices", progress)
-    delete_and_undelete(cluster, "invoices", orders, 60, progress)
+    delete_and_undelete(cluster, "invoices", invoices, orders, 60, progress)
     for broker in cluster.brokers.values():
         kill_and_restart(cluster, broker, progress)
     spring.process.kill9()
