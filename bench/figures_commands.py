@@ -16,7 +16,7 @@ from harness.acls import AUTHORIZER
 from harness.broker import MOLDAU
 from harness.console import Console
 from harness.registry import Registry
-from subjects import new_subject
+from subjects import started_node
 
 SCALES = {"small": 1, "large": 10}
 RECORDS, TOPICS, PARTITIONS, SCHEMAS = 200_000, 100, 900, 500  # of the small input
@@ -48,12 +48,8 @@ class Node:
 
 @contextlib.contextmanager
 def started(folder: pathlib.Path, properties: dict[str, str] | None = None) -> Iterator[Node]:
-    subject = new_subject("moldau", folder, properties)
-    subject.broker.formatted = False
-    try:
-        yield Node(subject.start(), folder)
-    finally:
-        subject.stop()
+    with started_node(folder, properties) as subject:
+        yield Node(subject, folder)
 
 
 def order(number: int, draw: random.Random) -> str:

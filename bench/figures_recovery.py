@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from figures import LARGE, Figure, Runs, Setting, SharedRuns, loadgen
-from subjects import new_subject
+from subjects import started_node
 from compat.recovery.undoing import three_nodes
 from compat.tiered.s3_servers import Minio
 from compat.transactions.transactional import transactional
@@ -26,6 +26,7 @@ from harness.processes import Process, free_port, run
 
 BATCH_BYTES, OBJECT_BYTES = 16 << 10, 8 << 20
 SIZES = {"small": 200 * 10**6, "large": 2000 * 10**6}
+QUICK_RETENTION = {"log.retention.check.interval.ms": "1000", "log.segment.delete.delay.ms": "0"}
 
 
 def seconds_of(work: Callable[[], object]) -> float:
@@ -33,13 +34,6 @@ def seconds_of(work: Callable[[], object]) -> float:
     began = time.monotonic()
     work()
     return time.monotonic() - began
-
-
-def started_node(folder: pathlib.Path, stack: contextlib.ExitStack) -> Any:
-    subject = new_subject("moldau", folder, {"log.retention.check.interval.ms": "1000", "log.segment.delete.delay.ms": "0"})
-    subject.broker.formatted = False
-    stack.callback(subject.start().stop)
-    return subject
 
 
 def curl(server: Minio, method: str, count: int, folder: pathlib.Path) -> Callable[[], object]:
@@ -63,7 +57,7 @@ def transfer(folder: pathlib.Path, size: int) -> dict[str, float]:
         stack.callback(shutil.rmtree, folder)
         server = stack.enter_context(contextlib.closing(Minio(folder / "s3"))).start()
         store = write_properties(folder / "store.properties", server.properties)
-        source, target = started_node(folder / "source", stack), started_node(folder / "target", stack)
+        source, target = (stack.enter_context(started_node(folder / name, QUICK_RETENTION)) for name in ("source", "target"))
         source.create("bulk")
         size = loadgen(source.port, "bulk", [*LARGE, "--requests", size // BATCH_BYTES], 600, warmup=0)["bytes"]
         secs = {"backup": seconds_of(lambda: moldau(source, "backup", "run", store, "--once")),
@@ -85,7 +79,7 @@ def steady(setting: Setting) -> Runs:
     store.mkdir(parents=True)
     with contextlib.ExitStack() as stack, ThreadPoolExecutor(1) as pool:
         stack.callback(shutil.rmtree, store)
-        source = started_node(setting.folder / "source", stack)
+        source = stack.enter_context(started_node(setting.folder / "source", QUICK_RETENTION))
         moldau(source, "topic", "create", *(f"quiet-{n}" for n in range(1000)))
         source.create("bulk", configs={"segment.bytes": 64 << 20, "retention.bytes": 1 << 29})
         backup = Process([MOLDAU, "backup", "run", store, "--metrics", f"127.0.0.1:{port}", "-b", source.bootstrap], setting.folder / "log")

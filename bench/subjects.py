@@ -1,9 +1,11 @@
 """What is measured: Moldau, Apache Kafka and the floor, each with a process, a port and topics."""
+import contextlib
 import ctypes
 import pathlib
 import socket
 import sys
 import time
+from collections.abc import Iterator
 
 import jit
 
@@ -154,6 +156,17 @@ def new_broker(name, folder, properties=None):
 
 def new_subject(name, folder, properties=None):
     return FloorSubject(folder) if name == "floor" else BrokerSubject(name, new_broker(name, folder, properties))
+
+
+@contextlib.contextmanager
+def started_node(folder: pathlib.Path, properties: dict[str, str] | None = None) -> Iterator[BrokerSubject]:
+    """One Moldau node, which starts on an empty directory."""
+    subject = new_subject("moldau", folder, properties)
+    subject.broker.formatted = False
+    try:
+        yield subject.start()
+    finally:
+        subject.stop()
 
 
 class OtherLoad:
