@@ -18,6 +18,7 @@ from duration_rule import check_durations
 from layer_rules import check_layers
 from progress import showing
 from structure_rules import check_class_sizes
+from user_cache import CACHE, digest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SRC = ROOT / "src"
@@ -73,11 +74,18 @@ def formatted_files():
 def check_format(findings):
     if not shutil.which("clang-format"):
         return
-    files = formatted_files()
+    version = subprocess.run(["clang-format", "--version"], capture_output=True, text=True, check=True).stdout
+    clean = CACHE / "clang-format" / digest([version, ROOT / ".clang-format"])  # has an empty file for each content that has passed
+    clean.mkdir(parents=True, exist_ok=True)
+    markers = {p: clean / digest([pathlib.Path(p).name, pathlib.Path(p)]) for p in formatted_files()}
+    files = [p for p, marker in markers.items() if not marker.exists()]
     for n in range(0, len(files), 100):
         done = subprocess.run(["clang-format", "--dry-run", "-Werror", *files[n:n + 100]], capture_output=True, text=True)
         bad = sorted({line.split(":")[0] for line in done.stderr.splitlines() if "error:" in line})
         findings += [f"{pathlib.Path(p).relative_to(ROOT)}: not formatted; run ./dev check --fix" for p in bad]
+        if done.returncode == 0:
+            for p in files[n:n + 100]:
+                markers[p].touch()
 
 
 def config_document(*arguments):

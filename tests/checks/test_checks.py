@@ -35,6 +35,13 @@ def test_clang_tidy_checks_each_file_of_a_batch(tmp_path):
     assert clang_tidy.check_clang_tidy(same_name) == []
 
 
+def test_clang_tidy_judges_a_file_the_same_in_any_batch(tmp_path):
+    reader = write(tmp_path / "reader.cc", f"int* find();\nint read() {{ return *find(); }} // {tmp_path}\n")
+    finder = write(tmp_path / "finder.cc", f"int* find() {{ return nullptr; }} // {tmp_path}\n")
+    assert clang_tidy.run_clang_tidy([finder, reader], []) != []
+    assert clang_tidy.check_clang_tidy([finder, reader]) == []
+
+
 def test_clang_tidy_checks_a_changed_header_again(tmp_path):
     source = write(tmp_path / "user.cc", '#include "half.h"\n')
     header = write(tmp_path / "half.h", "inline double half(int n) { return n / 2.0; }\n")
