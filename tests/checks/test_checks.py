@@ -36,10 +36,10 @@ def test_clang_tidy_checks_each_file_of_a_batch(tmp_path):
 
 
 def test_clang_tidy_judges_a_file_the_same_in_any_batch(tmp_path):
-    reader = write(tmp_path / "reader.cc", f"int* find();\nint read() {{ return *find(); }} // {tmp_path}\n")
-    finder = write(tmp_path / "finder.cc", f"int* find() {{ return nullptr; }} // {tmp_path}\n")
-    assert clang_tidy.run_clang_tidy([finder, reader], []) != []
-    assert clang_tidy.check_clang_tidy([finder, reader]) == []
+    callee = write(tmp_path / "callee.cc", f"int share(int n) {{ return 100 / n; }} // {tmp_path}\n")
+    caller = write(tmp_path / "caller.cc", f"int share(int n);\nint none() {{ return share(0); }} // {tmp_path}\n")
+    assert clang_tidy.run_clang_tidy([callee, caller], []) != []
+    assert clang_tidy.check_clang_tidy([callee, caller]) == []
 
 
 def test_clang_tidy_checks_a_changed_header_again(tmp_path):
