@@ -7,11 +7,11 @@ from typing import Any
 import jit
 from figures import Figure, Runs, Setting, SharedRuns, loadgen, notes
 from figures_cluster import ClusterSubject
-from subjects import SYNCED_KAFKA
 
 PARTITIONS = 12
 BATCH_RECORDS = 16  # Kafka's default batch.size
 LATENCY_RATE = 10_000  # records/s
+BACKLOG_MS = 1000  # of the median latency. A late record still counts for the rate, so that alone does not show a backlog.
 PRODUCE = ["--mode", "produce", "--conns", PARTITIONS, "--batch-records", BATCH_RECORDS, "--record-bytes", 1024, "--acks", -1, "--tail", 1]
 SATURATING = [*PRODUCE, "--depth", 5]  # Kafka's default max.in.flight.requests.per.connection
 STEADY = [*PRODUCE, "--depth", 1000, "--rate", LATENCY_RATE / BATCH_RECORDS]
@@ -32,8 +32,8 @@ def run_loads(setting: Setting, subject: Any, column: str, configs: dict[str, st
     jit.warm(setting, subject, functools.partial(warm_with_both_loads, subject, configs))
     rates = [load(subject, configs, SATURATING, options["secs"])["consumed_per_s"] for _ in range(options["runs"])]
     runs = [load(subject, configs, STEADY, options["secs"]) | {"rate": rate * BATCH_RECORDS} for rate in rates]
-    if any(run["consumed_per_s"] * BATCH_RECORDS < 0.98 * LATENCY_RATE for run in runs):
-        assert column == SYNCED_KAFKA, f"{column} does not sustain the rate"
+    if any(run["consumed_per_s"] * BATCH_RECORDS < 0.98 * LATENCY_RATE or run["consume_p50_ms"] > BACKLOG_MS for run in runs):
+        assert column != "moldau", f"{column} does not sustain the rate"
         notes.append(f"throughput, {column}: it does not sustain {LATENCY_RATE:,} records/s, so it has no latencies.")
         return [{"rate": run["rate"]} for run in runs]
     return runs
