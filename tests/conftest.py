@@ -121,6 +121,10 @@ def pytest_collection_modifyitems(config, items):
         items.sort(key=lambda item: -item.get_closest_marker("timeout", pytest.mark.timeout(0).mark).args[0])
 
 
+def pytest_collection_finish():
+    gc.freeze()  # so that the gc.collect() after each case skips the modules and the collected cases
+
+
 @pytest.fixture(scope="session")
 def run_folder(request):
     """Holds a folder for each case of this worker. It stays if a case has failed."""
