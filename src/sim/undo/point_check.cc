@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "record/batch_walk.h"
 #include "record/control_record.h"
 #include "sim/transactions/transactional_producer.h"
@@ -31,18 +33,25 @@ Result<std::string> saved_batches(backup::Bucket& bucket, const auto& partition)
   return batches;
 }
 
+// Compaction removes batches, also that of a mirror's source before they are copied.
+bool may_be_absent(Offset from, Offset to, const PartitionLedger& ledger) {
+  const int64_t first = std::max(from.value, ledger.cleaned_below());
+  const auto next = std::ranges::lower_bound(ledger.committed(), first, {},
+                                             [](const auto& committed) { return committed.batch.last; });
+  return first >= to.value || (next != ledger.committed().end() && next->batch.base >= to.value);
+}
+
 Status compare_with_log(Bytes batches, Offset start, Offset end, const PartitionLedger& ledger) {
-  const Offset cleaned_below(ledger.cleaned_below());
   BatchWalk walk(batches);
   for (NextBatch next = walk.next(); next.whole(); next = walk.next()) {
     const ShadowBatch batch = shadow_of(next.header());
     const ShadowBatch* committed = ledger.committed_at(batch.last);
-    if (Offset(batch.base) > std::max(start, cleaned_below)) break;
-    if (batch.last >= cleaned_below.value && (!committed || committed->crc != batch.crc))
+    if (!may_be_absent(start, Offset(batch.base), ledger)) break;
+    if (batch.last >= ledger.cleaned_below() && (!committed || committed->crc != batch.crc))
       return invalid_request(fmt::format("offset {} is not what the cluster has committed", batch.last));
     start = Offset(batch.last + 1);
   }
-  if (std::max(start, cleaned_below) >= end) return {};
+  if (may_be_absent(start, end, ledger)) return {};
   return invalid_request(fmt::format("offset {} is missing", start.value));
 }
 
