@@ -141,7 +141,8 @@ def test_an_expired_member_loses_its_partitions_and_returns(broker, kind, more):
     wait_until(lambda: consumer.poll(0.05) or events, 60, "the assignment")
     with pytest.raises(moldau.Error, match="no such member"):
         broker.expire_member("g", client_id="another")
-    assert broker.expire_member("g") == [consumer.memberid()]
+    member_id = consumer.memberid()  # its next heartbeat makes it forget the id
+    assert broker.expire_member("g") == [member_id]
     wait_until(lambda: consumer.poll(0.05) or events[:3] == ["assigned", "lost", "assigned"], 60, lambda: events)
     consumer.close()
 
