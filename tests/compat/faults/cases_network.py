@@ -4,7 +4,7 @@ import os
 import random
 
 from harness import rdkafka
-from harness.islands import Seen, network_case, one_round, outlast, under_load
+from harness.islands import PATIENCE_S, Seen, network_case, one_round, outlast, under_load
 from harness.metadata_log import DESCRIBE_QUORUM
 from harness.waiting import wait_until
 
@@ -54,10 +54,10 @@ def a_full_disk_of_a_follower_stops_nobody_else(context):
     def disturb(islands, topic, load):
         number = islands.others(leader(islands, topic))[0]
         islands.fill_disk(number)
+        # The node reports at its next check, and may have freed space of its own until then.
+        wait_until(lambda: "less than the reserve" in islands.nodes[number].log_tail(100_000), PATIENCE_S, "that its log tells why")
         islands.leads_no_more(number, topic)
         load.wait_for(1000)
-        node = islands.nodes[number]
-        assert "less than the reserve" in node.log_tail(100_000), f"its log doesn't tell why: {node.log_tail(500)}"
         islands.heal()
         islands.in_sync(topic)
     under_load(context, context.topic(), disturb, partitions=1, disks=True)
