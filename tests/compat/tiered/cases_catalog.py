@@ -116,7 +116,7 @@ def cluster_action_opens_only_the_remote_log_metadata(context):
 
 
 @case(full=True)
-def the_remote_log_metadata_fills_placeholders_and_outlives_its_first_broker(context):
+def the_remote_log_metadata_grows_and_outlives_its_first_broker(context):
     cluster = tiered_cluster(context, 3, controller="moldau", overrides={"enable.under.replicated.topic.creation": "true"})
     one, two, three = with_default_replicas(cluster).start([1]).brokers.values()
     create(cluster, "t", 3, configs=TIERED)

@@ -11,6 +11,7 @@ LATEST, EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING = -1, -2, -4, 
 OFFSET_OUT_OF_RANGE = 1
 CATALOG = "__remote_log_metadata"
 SNAPSHOT = "remote-log-metadata.cache"
+DELETED_TOPIC_RETENTION = "moldau.deleted.topic.retention.ms"  # the active controller reads it
 PATIENCE_S = 60
 PER_SEGMENT = 10  # records of write() in a segment of TIERED
 TIERED = {"remote.storage.enable": "true", "internal.segment.bytes": "1750", "local.retention.bytes": "1", "file.delete.delay.ms": "0"}
@@ -19,7 +20,7 @@ TIERED = {"remote.storage.enable": "true", "internal.segment.bytes": "1750", "lo
 def tier_properties(brokers=1):
     """Everything but the store."""
     return {"remote.log.storage.system.enable": "true",
-            "moldau.deleted.topic.retention.ms": "0",
+            DELETED_TOPIC_RETENTION: "0",
             "remote.log.manager.task.interval.ms": "100",
             "remote.log.manager.task.retry.backoff.ms": "100",
             "remote.log.manager.task.retry.backoff.max.ms": "500",
@@ -40,7 +41,10 @@ def bucket(context):
 def tiered_cluster(context, brokers=1, properties=None, store=None, controller=None, **options):
     """Not started. `store`: the properties of another store than bucket(). `options`: as for Cluster."""
     store = store or {"rsm.config.storage.root": str(bucket(context))}
-    return Cluster(context, ["moldau"] * brokers, controller, tier_properties(brokers) | store | (properties or {}), **options)
+    cluster = Cluster(context, ["moldau"] * brokers, controller, tier_properties(brokers) | store | (properties or {}), **options)
+    for node in cluster.controllers.values():
+        node.properties[DELETED_TOPIC_RETENTION] = cluster.brokers[1].properties[DELETED_TOPIC_RETENTION]
+    return cluster
 
 
 def objects(context, topic, suffix=""):
