@@ -261,22 +261,24 @@ def test_a_running_consumer_continues_in_the_undeleted_topic(context, protocol):
     consumer = context.close_at_end(rdkafka.library().Consumer({
         "bootstrap.servers": broker.bootstrap, "group.id": "billing", "group.protocol": protocol, "auto.offset.reset": "earliest",
         "enable.auto.commit": False, "topic.metadata.refresh.interval.ms": 500, "log_level": 0}))
-    consumer.subscribe(["orders"])
-    seen = []
+    assignments = []  # the values read under each
+    consumer.subscribe(["orders"], on_assign=lambda _, partitions: partitions and assignments.append([]))
 
-    def read_until(value):
+    def read_until(value, after_assignments):
         def has_read():
-            seen.extend(message.value().decode() for message in consumer.consume(100, 0.1) if not message.error())
-            return value in seen
-        wait_until(has_read, 60, lambda: f"{value} after {seen}")
-    read_until("c")
+            if (message := consumer.poll(0.1)) is not None and not message.error():
+                assignments[-1].append(message.value().decode())
+            return len(assignments) > after_assignments and value in assignments[-1]
+        wait_until(has_read, 60, lambda: f"{value} after {assignments}")
+        return assignments[-1]
+    assert read_until("c", 0) == ["precious", "b", "c"]
     consumer.commit(asynchronous=False)
     moldau(broker, "topic", "delete", "orders")
     moldau(broker, "topic", "create", "orders")
     moldau(broker, "topic", "undelete", "orders", "--replace")
     fill(broker, "orders", "d")
-    read_until("d")
-    assert seen == ["precious", "b", "c", "d"]
+    # Until its next heartbeat, the member reads on from a position that it may have reset in the replaced topic.
+    assert read_until("d", len(assignments)) == ["d"]
 
 
 @pytest.mark.full
