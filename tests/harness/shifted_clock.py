@@ -6,13 +6,13 @@ from .processes import run
 
 SOURCE = r"""
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 int clock_gettime(clockid_t clock, struct timespec *now) {
-  const int result = ((__typeof__(&clock_gettime))dlsym(RTLD_NEXT, "clock_gettime"))(clock, now);
+  const int result = syscall(SYS_clock_gettime, clock, now);  // dlsym() allocates, and ASan's allocator reads the clock
   if (clock == CLOCK_REALTIME && access(getenv("SHIFT_WHILE"), F_OK) == 0) now->tv_sec += atol(getenv("SHIFT_SECONDS"));
   return result;
 }
@@ -25,7 +25,7 @@ class ShiftedClock:
     def __init__(self, node, seconds):
         library = node.folder / "shifted_clock.so"
         library.with_suffix(".c").write_text(SOURCE)
-        run(["cc", "-shared", "-fPIC", "-o", library, library.with_suffix(".c"), "-ldl"], check=True)
+        run(["cc", "-shared", "-fPIC", "-o", library, library.with_suffix(".c")], check=True)
         self._switch = library.with_suffix(".on")
         node.environment = {**os.environ, "LD_PRELOAD": str(library), "SHIFT_WHILE": str(self._switch), "SHIFT_SECONDS": str(seconds)}
 
