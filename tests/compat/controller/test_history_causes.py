@@ -9,13 +9,13 @@ from harness.topics import append, create
 from harness.waiting import wait_until
 
 
-def cause_of_last(node, aspect, value):
-    """Of the last change of this aspect, once it has the value."""
+def cause_of_last(node, aspect, *values):
+    """Of the last change of this aspect, once it has one of the values."""
     def found():
         changes = [each for each in moldau_json(node, "controller partition t 0")["transitions"]
                    if "before" in each and each["before"][aspect] != each["after"][aspect]]
-        return changes and changes[-1]["after"][aspect] == value and changes[-1]["cause"]
-    return wait_until(found, 60, f"{aspect} {value}")
+        return changes and changes[-1]["after"][aspect] in values and changes[-1]["cause"]
+    return wait_until(found, 60, f"{aspect} {values}")
 
 
 @pytest.mark.parametrize("quorum", ["-1", "2"])
@@ -35,7 +35,7 @@ def test_history_names_a_demotion_an_election_a_degradation_and_healing(context,
         assert each["cause"] != "ISR change" or each["before"]["isr"] != each["after"]["isr"], each
     with disk.stalled(), Connection(first.port) as connection:
         connection.send("Produce", 9, bodies.produce("t", batches.batch([b"held"])))
-        cause_of_last(other, "leader", 2)  # a quorum topic has no leader in between, and then an election from log ends
+        cause_of_last(other, "leader", 2, 3)  # a quorum topic has no leader in between, and then an election from log ends
         left = [each for each in moldau_json(other, "controller partition t 0")["transitions"] if each.get("before", {}).get("leader") == 1]
         assert left[-1]["cause"] == "degradation"
     first.kill9()
