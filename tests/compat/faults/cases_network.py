@@ -55,7 +55,7 @@ def a_full_disk_of_a_follower_stops_nobody_else(context):
         number = islands.others(leader(islands, topic))[0]
         islands.fill_disk(number)
         # The node reports at its next check, and may have freed space of its own until then.
-        wait_until(lambda: "less than the reserve" in islands.nodes[number].log_tail(100_000), PATIENCE_S, "that its log tells why")
+        islands.nodes[number].process.wait_for_line("less than the reserve", PATIENCE_S)
         islands.leads_no_more(number, topic)
         load.wait_for(1000)
         islands.heal()
